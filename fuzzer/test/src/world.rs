@@ -82,10 +82,9 @@ pub mod observe {
 /// [`parse_written`](text::parse_written) does the same, and also reads the early files of format 1.
 pub mod text {
     pub use misrule_world::text::{
-        Body, CHOICES_MAX, Dialect, FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SERVER_FAULTS,
-        FORMAT_WITH_SPEC, Found, HeaderLines, ParseError, ParseErrorKind, Position, SETTINGS_MAX, SpecLines,
-        TEXT_BYTES_MAX, Written, choice_line, parse, parse_body, parse_faults, parse_foreign, parse_header,
-        parse_profiles, parse_written, print, print_with_spec, utf8,
+        Body, CHOICES_MAX, Dialect, FORMAT, Found, HeaderLines, ParseError, ParseErrorKind, Position,
+        SETTINGS_MAX, SpecLines, TEXT_BYTES_MAX, Written, choice_line, parse, parse_body, parse_faults,
+        parse_foreign, parse_header, parse_profiles, parse_written, print, print_with_spec, utf8,
     };
 }
 

@@ -11,6 +11,8 @@ use std::panic::RefUnwindSafe;
 pub struct Capabilities {
     /// The target starts child processes, and its text settings hold their commands.
     pub starts_programs: bool,
+    /// The nodes run on misrule's kernel or under its tracer, so a fix there can change their traces.
+    pub has_machine: bool,
     /// The text settings that hold no command, so that a schedule from a stranger may set them.
     pub inert_settings: &'static [&'static str],
     /// Every replay of a schedule gives the same trace. Otherwise the search traces each execution, because
@@ -41,6 +43,7 @@ impl Capabilities {
     /// The capabilities of nodes that are Rust values in this process.
     pub const IN_PROCESS: Self = Self {
         starts_programs: false,
+        has_machine: false,
         inert_settings: &[],
         replays_exactly: true,
         has_snapshots: true,
@@ -56,6 +59,7 @@ impl Capabilities {
     /// The capabilities that [`Target::processes`](crate::Target::processes) implies.
     pub const PROCESSES: Self = Self {
         starts_programs: true,
+        has_machine: true,
         replays_exactly: false,
         has_snapshots: false,
         is_slow: true,

@@ -88,8 +88,6 @@ pub(crate) struct FaultRow {
     pub(crate) scaled_by: ChoiceKind,
     /// Its name in a report's list of what a failure needs.
     phrase: &'static str,
-    /// The first format of schedules that has it.
-    pub(crate) format: u64,
     /// Its word in the contract, with the help text. `None` for the end of a fault.
     pub(crate) in_contract: Option<(&'static str, &'static str)>,
 }
@@ -105,7 +103,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Timing,
         scaled_by: ChoiceKind::Clog,
         phrase: "a pause",
-        format: 6,
         in_contract: Some(("no-pause", "servers are never paused")),
     },
     FaultRow {
@@ -116,7 +113,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Timing,
         scaled_by: ChoiceKind::Unclog,
         phrase: "a pause",
-        format: 6,
         in_contract: None,
     },
     FaultRow {
@@ -127,7 +123,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Timing,
         scaled_by: ChoiceKind::Crash,
         phrase: "a slow sync",
-        format: 6,
         in_contract: Some(("no-stall", "the syncs of servers never hang")),
     },
     FaultRow {
@@ -138,7 +133,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Timing,
         scaled_by: ChoiceKind::Drop,
         phrase: "threads that race",
-        format: 6,
         in_contract: Some(("no-disorder", "servers get no races of threads, split reads or lost datagrams")),
     },
     FaultRow {
@@ -149,7 +143,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Restart,
         scaled_by: ChoiceKind::Crash,
         phrase: "a kill",
-        format: 6,
         in_contract: Some(("no-kill", "servers never get SIGKILL")),
     },
     FaultRow {
@@ -160,7 +153,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Restart,
         scaled_by: ChoiceKind::Crash,
         phrase: "a graceful stop",
-        format: 6,
         in_contract: Some(("no-stop", "servers never get SIGTERM")),
     },
     FaultRow {
@@ -171,7 +163,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::State,
         scaled_by: ChoiceKind::Jump,
         phrase: "a clock that jumps",
-        format: 6,
         in_contract: Some((
             "no-clock-jump",
             "the clocks of servers never jump, whatever the setting `jumps` says",
@@ -185,7 +176,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::DataLoss,
         scaled_by: ChoiceKind::Disk,
         phrase: "a wiped disk",
-        format: 6,
         in_contract: Some((
             "wipe=0..16",
             "a server may lose its whole disk, while at most N nodes have lost data",
@@ -199,7 +189,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::DataLoss,
         scaled_by: ChoiceKind::Disk,
         phrase: "a damaged file",
-        format: 6,
         in_contract: Some((
             "damage=0..16",
             "a bit may flip in a server's file, while at most N nodes have lost data",
@@ -213,7 +202,6 @@ const ROWS: &[FaultRow] = &[
         impact: Impact::Timing,
         scaled_by: ChoiceKind::Crash,
         phrase: "a failpoint",
-        format: 6,
         in_contract: Some((
             "no-failpoint",
             "servers get no faults inside their code, and their functions are not recorded",

@@ -3,7 +3,7 @@
 use super::error::{ParseError, ParseErrorKind};
 use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
-use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, LIMITS, Limits, newest_format};
+use super::{FORMAT, LIMITS, Limits};
 use crate::schedule::contract::{Contract, ContractError};
 use crate::schedule::file::{Comment, CommentPlace, Expectation, Header};
 use crate::support::spelling::plain;
@@ -94,12 +94,7 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
     }
     version.text.clone_into(&mut header.version);
     reader.end(words)?;
-    let spec = match format {
-        FORMAT_WITH_SPEC => Some(reader.line("spec")?),
-        FORMAT_WITH_SENT.. => reader.optional("spec"),
-        _ => None,
-    };
-    let spec = spec.map(|words| spec_lines(words, &mut reader)).transpose()?;
+    let spec = reader.optional("spec").map(|words| spec_lines(words, &mut reader)).transpose()?;
     header_lines.contract = settings(&mut reader, &mut header, &mut header_lines)?;
     let mut words = reader.line("seed")?;
     header.seed = words.need("a seed")?.number(0, u64::MAX, "a seed")?;
@@ -136,11 +131,10 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     }
     // A number beyond 64 bits counts as a newer format too.
     let number = format.text.parse().unwrap_or(u64::MAX);
-    let newest = newest_format();
-    if number > newest {
-        return Err(format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {newest}")));
+    if number > FORMAT {
+        return Err(format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT}")));
     }
-    format.number(1, newest, "a format")
+    format.number(1, FORMAT, "a format")
 }
 
 /// Reads the rest of `spec`, then `spec-config` and `checkers`, and returns the number of the first line too.

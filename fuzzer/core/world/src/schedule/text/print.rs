@@ -1,10 +1,8 @@
 //! Writes schedules.
 
 use super::choices::choice_line;
-use super::{FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, SpecLines};
+use super::{FORMAT, SpecLines};
 use crate::schedule::choice::Choice;
-use crate::schedule::choice::keep::Keep;
-use crate::schedule::contract::servers::read_word;
 use crate::schedule::file::{Comment, CommentPlace, Expectation, Header, ScheduleFile, Tail};
 use crate::schedule::vocabulary::Vocabulary;
 use std::fmt::Write as _;
@@ -22,7 +20,7 @@ pub fn print(file: &ScheduleFile, vocabulary: &Vocabulary) -> String {
 /// without white space at its ends.
 pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> String {
     let mut out = String::new();
-    write_header(&mut out, oldest_format(file, spec, vocabulary), &file.header, spec);
+    write_header(&mut out, &file.header, spec);
     let mut comments: Vec<&Comment> = file.comments.iter().collect();
     comments.sort_by_key(|comment| (comment.after, comment.place));
     let mut comments = comments.into_iter().peekable();
@@ -59,28 +57,12 @@ pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary
     out
 }
 
-/// The oldest format that can hold the file, so that earlier releases read all that they can replay.
-fn oldest_format(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> u64 {
-    let keeps_sent = |choice: &Choice| {
-        matches!(choice, Choice::Crash { keep: Keep::SENT, .. } | Choice::CrashAt { keep: Keep::SENT, .. })
-    };
-    let injected = file.schedule.choices.iter().filter_map(|choice| Some(choice.server_fault()?.kind));
-    let named = file.header.contract.split(',').filter_map(|word| Some(read_word(word)?.0));
-    match spec {
-        _ if let Some(format) = injected.chain(named).map(|kind| kind.row().format).max() => format,
-        _ if vocabulary.operations.iter().any(|it| it.argument.shape().is_some()) => FORMAT_WITH_FIELDS,
-        _ if file.schedule.choices.iter().any(keeps_sent) => FORMAT_WITH_SENT,
-        Some(_) => FORMAT_WITH_SPEC,
-        None => FORMAT,
-    }
-}
-
-fn write_header(out: &mut String, format: u64, header: &Header, spec: Option<&SpecLines>) {
+fn write_header(out: &mut String, header: &Header, spec: Option<&SpecLines>) {
     let mut line = |line: std::fmt::Arguments<'_>| {
         // Writing to a string cannot fail.
         let _ = writeln!(out, "{line}");
     };
-    line(format_args!("misrule schedule {format}"));
+    line(format_args!("misrule schedule {FORMAT}"));
     line(format_args!("target {} {}", header.target, header.version));
     if let Some(SpecLines { hash, module, config, only }) = spec {
         line(format_args!("spec {hash:016x} {module}"));
