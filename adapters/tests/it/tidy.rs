@@ -290,27 +290,6 @@ fn the_engine_learns_the_kind_of_a_target_only_from_its_tactics() {
     none(&problems);
 }
 
-/// The faults of servers are packed into `Choice::Draw`, so a pattern on it would take them for draws.
-#[test]
-fn only_decoded_choices_are_matched_as_draws() {
-    let mut problems = Vec::new();
-    for (path, text) in files(&["rs"]) {
-        // `foreign` changes a choice that it has just read as a draw, and reports have their own `Choice`.
-        let is_exempt = path.ends_with("text/foreign.rs") || path.starts_with("fuzzer/run/report/");
-        if !path.starts_with("fuzzer/") || is_test(&path) || is_exempt {
-            continue;
-        }
-        for line in text.lines() {
-            let Some((before, after)) = line.split_once("Choice::Draw {") else { continue };
-            if ["=>", "} = ", "}) = "].iter().any(|mark| after.contains(mark)) || before.contains("matches!")
-            {
-                problems.push(format!("{path}: match on `choice.decode()` here: {line}"));
-            }
-        }
-    }
-    none(&problems);
-}
-
 #[test]
 fn crates_depend_only_on_those_below_them_in_the_architecture() {
     let page = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
@@ -434,7 +413,7 @@ fn commands_on_the_pages_exist() {
 
 #[test]
 fn the_schedule_on_the_page_about_formats_is_canonical() {
-    use misrule::world::{Argument, DrawName, KeyedValues, Operation, Vocabulary, text};
+    use misrule_world::{Argument, DrawName, KeyedValues, Operation, Vocabulary, text};
     let page = std::fs::read_to_string(root().join("docs/reference/formats.md")).unwrap();
     let (_, block) = page.split_once("```schedule\n").expect("an example");
     let (block, _) = block.split_once("```").unwrap();

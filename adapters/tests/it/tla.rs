@@ -117,7 +117,7 @@ fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: 
     let watch = Watch { conformance: true, ..Watch::default() };
     let drive = Drive { steps: 2_000, watch, also: Some(cut), ..Drive::default() };
     assert_eq!(Driver::default().drive(&mut *run, drive).violation, None, "{module}");
-    assert_eq!(run.about().tally.of_spec().unwrap().out_of_bounds, [], "{module}");
+    assert_eq!(run.about().tally.spec.unwrap().out_of_bounds, [], "{module}");
 }
 
 /// The counts are TLC's.

@@ -8,7 +8,7 @@ use misrule_models::{Key, stable_hash};
 use misrule_world::histories::Linearizable;
 use misrule_world::observe::error_of;
 use misrule_world::{
-    Checker, Choice, Duty, ExtraCounts, NodeId, Recovering, Recovers, Recovery, Report, Seen, Tally,
+    Checker, Choice, Duty, NodeId, Recovering, Recovers, Recovery, Report, Seen, ServiceCounts, Tally,
     Violation,
 };
 use std::cell::{Cell, RefCell};
@@ -26,7 +26,7 @@ pub(crate) struct ServiceChecker {
     lens: Option<u8>,
     /// Shared with the cluster: the nodes that take part in the liveness phase, once it has begun.
     recovers: Rc<Cell<Option<u32>>>,
-    counts: Rc<RefCell<ExtraCounts>>,
+    counts: Rc<RefCell<ServiceCounts>>,
 }
 
 impl ServiceChecker {
@@ -137,11 +137,7 @@ impl<V: Debug + Default + 'static> Checker<ServiceNodes<V>> for ServiceChecker {
 
     fn tally(&self) -> Tally {
         let undecided = self.clients.iter().map(Linearizable::undecided).collect();
-        Tally { undecided, ..Tally::default() }
-    }
-
-    fn extra_counts(&self) -> ExtraCounts {
-        self.counts.borrow().clone()
+        Tally { undecided, service: self.counts.borrow().clone(), ..Tally::default() }
     }
 }
 

@@ -16,8 +16,8 @@ use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
 use misrule_protocols::Labels;
 use misrule_world::{
-    BootError, Context, DrawName, ExtraCounts, Hosts, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES,
-    Vocabulary, caught_panic, first_caught_panic, has_caught_panic, log,
+    BootError, Context, DrawName, Hosts, Input, NodeId, Recovery, ServiceCounts, Settings, Setup,
+    TOKIO_RULES, Vocabulary, caught_panic, first_caught_panic, has_caught_panic, log,
 };
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -62,7 +62,7 @@ pub(crate) struct Cluster {
     /// The nodes that take part in a recovery, while one goes on.
     pub(crate) recovers: Rc<Cell<Option<u32>>>,
     /// What nodes have done in any execution.
-    pub(crate) counts: Rc<RefCell<ExtraCounts>>,
+    pub(crate) counts: Rc<RefCell<ServiceCounts>>,
     labels: RefCell<Labels>,
     /// The latest time that a clock has shown in this execution.
     latest: Cell<Duration>,
@@ -262,12 +262,12 @@ impl Cluster {
             *counts.host_faults.entry(fault.to_owned()).or_default() += 1;
         }
         let can_preempt = self.preempt.is_some();
-        counts.add(&running.machine.with(|state| ExtraCounts {
+        counts.add(&running.machine.with(|state| ServiceCounts {
             has_file_write: state.has_written(),
             has_threads: if can_preempt { state.has_own_threads() } else { state.has_spawned() },
             has_preemption: can_preempt && state.has_points_on_threads(),
             datagrams: state.take_disturbed_datagrams(),
-            ..ExtraCounts::default()
+            ..ServiceCounts::default()
         }));
     }
 

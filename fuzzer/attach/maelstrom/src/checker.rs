@@ -11,8 +11,8 @@ use misrule_workloads::{Entry, ExecutionCounter};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::machine::own_code;
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, ExtraCounts, Recovering, Recovers, Recovery, Report, Seen, Settings,
-    Tally, Violation, bits, cancel,
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Settings, Tally,
+    Violation, bits, cancel,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -218,12 +218,8 @@ impl Checker<Nodes> for WorkloadChecker {
         let execution = self.execution.borrow();
         let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
-        Tally { undecided, repeats: execution.repeated.counts, ..Tally::default() }
-    }
-
-    fn extra_counts(&self) -> ExtraCounts {
-        let traffic = self.execution.borrow().counts.traffic(self.entry.operations);
-        ExtraCounts { traffic, ..ExtraCounts::default() }
+        let traffic = execution.counts.traffic(self.entry.operations);
+        Tally { undecided, repeats: execution.repeated.counts, traffic, ..Tally::default() }
     }
 }
 

@@ -12,8 +12,8 @@ use misrule_models::NodeId;
 use misrule_workloads::ExecutionCounter;
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
-    Checker, Choice, ClientEvent, Direction, DiskOutcome, Enabled, ExtraCounts, Recovering, Recovers,
-    Recovery, Report, Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel, machine,
+    Checker, Choice, ClientEvent, Direction, DiskOutcome, Enabled, Recovering, Recovers, Recovery, Report,
+    Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel, machine,
 };
 use serde_json::json;
 use std::any::Any;
@@ -60,9 +60,9 @@ impl ServerChecker {
         let execution = &mut *self.execution.borrow_mut();
         execution.has_had_fault |= choice.role().is_of_fault();
         // A failpoint counts when it strikes.
-        let fault = choice.server_fault().filter(|fault| fault.kind != ServerFault::Failpoint);
+        let fault = choice.server_fault().filter(|kind| *kind != ServerFault::Failpoint);
         if let Some(fault) = fault.filter(|_| choice.role() == Role::Fault) {
-            *execution.server_counts.faults.entry(fault.kind).or_default() += 1;
+            *execution.server_counts.faults.entry(fault).or_default() += 1;
         }
         match choice {
             Choice::Cut { from, to }
@@ -179,13 +179,9 @@ impl Checker<Servers> for ServerChecker {
     fn tally(&self) -> Tally {
         let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
-        Tally { undecided, ..Tally::default() }
-    }
-
-    fn extra_counts(&self) -> ExtraCounts {
         let execution = self.execution.borrow();
         let traffic = execution.finished_counts().traffic(&self.config.vocabulary.operations);
-        ExtraCounts { traffic, servers: execution.server_counts.clone(), ..ExtraCounts::default() }
+        Tally { undecided, traffic, servers: execution.server_counts.clone(), ..Tally::default() }
     }
 }
 

@@ -3,10 +3,10 @@
 use crate::execution::Pending;
 use crate::node::{NodeStep, Role};
 use misrule_tracer::{FailpointEvent, Phase, Probe, Probed, Reached, name_hash};
-use misrule_world::ServerFault;
 use misrule_world::failpoint::{Failpoint, Then};
 use misrule_world::inspect::EventKind;
 use misrule_world::scenario::marks;
+use misrule_world::{Choice, ServerFault};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ const STARTING: Duration = Duration::from_secs(1);
 fn for_tracer(failpoint: Failpoint) -> misrule_tracer::Failpoint {
     misrule_tracer::Failpoint {
         function: name_hash(failpoint.name()),
-        call: failpoint.call,
+        call: failpoint.call.into(),
         hold: Duration::from_millis(failpoint.hold.into()),
         halts: failpoint.then != Then::Continue,
     }
@@ -102,7 +102,7 @@ impl NodeStep<'_> {
             Then::Kill => {
                 self.execution.log(me, format_args!("failpoint: the server is killed in {name}"));
                 self.record_event(|| EventKind::Killed);
-                self.inject(ServerFault::Kill, 0);
+                self.inject(Choice::Kill { node: me });
             }
             Then::Crash => self.execution.loses_power = Some(me),
         }

@@ -3,12 +3,12 @@
 use crate::antithesis::COMMANDS_MAX;
 use crate::execution::Pending;
 use crate::node::{NodeStep, Role};
-use misrule_world::failpoint::Failpoint;
-use misrule_world::{Cluster, ServerFault};
+use misrule_world::{Choice, Cluster, ServerFault};
 use std::time::Duration;
 
 impl NodeStep<'_> {
-    pub(crate) fn inject(&mut self, fault: ServerFault, value: u32) {
+    pub(crate) fn inject(&mut self, choice: Choice) {
+        let fault = choice.server_fault().expect("the choice is a fault of a server");
         let now = self.execution.now;
         let me = self.node.me;
         if fault != ServerFault::Failpoint {
@@ -18,30 +18,40 @@ impl NodeStep<'_> {
         if fault.restarts() {
             self.begin_restart();
         }
-        match fault {
-            ServerFault::Pause => self.node.is_paused = true,
-            ServerFault::Resume => self.node.is_paused = false,
-            ServerFault::Stall => {
-                self.execution.record(me).stalled_until = now + Duration::from_millis(value.into());
+        match choice {
+            Choice::Pause { .. } => self.node.is_paused = true,
+            Choice::Resume { .. } => self.node.is_paused = false,
+            Choice::Stall { milliseconds, .. } => {
+                self.execution.record(me).stalled_until = now + Duration::from_millis(milliseconds.into());
             }
-            ServerFault::Disorder => self.node.disorder = Some((value, self.execution.waits)),
-            ServerFault::Failpoint => {
-                self.execution.record(me).failpoints.push((Failpoint::of(value), Pending::New));
-            }
-            ServerFault::Kill => self.restart_server(),
-            ServerFault::Stop => self.stop_server(),
-            ServerFault::ClockJump => {
-                let by = i64::from(value.cast_signed()) * 1_000_000_000;
+            Choice::Disorder { seed, .. } => self.node.disorder = Some((seed.into(), self.execution.waits)),
+            Choice::Kill { .. } => self.restart_server(),
+            Choice::Stop { .. } => self.stop_server(),
+            Choice::ClockJump { seconds, .. } => {
+                let by = i64::from(seconds) * 1_000_000_000;
                 self.execution.record(me).jumped += by;
                 self.node.shift_date(by);
             }
-            ServerFault::Wipe | ServerFault::Damage => {
-                self.restart_server();
-                self.kill(Role::Command);
-                self.execution.record(me).has_bad_data = true;
-                if fault == ServerFault::Wipe { self.wipe_disk() } else { self.damage_file(value) }
+            Choice::Wipe { .. } => {
+                self.lose_data();
+                self.wipe_disk();
             }
+            Choice::Damage { seed, .. } => {
+                self.lose_data();
+                self.damage_file(seed.into());
+            }
+            _ if let Some(failpoint) = choice.failpoint() => {
+                self.execution.record(me).failpoints.push((failpoint, Pending::New));
+            }
+            _ => unreachable!("servers cannot carry out `{}`", fault.word()),
         }
+    }
+
+    /// Ends the programs that use the disk, before it loses data.
+    fn lose_data(&mut self) {
+        self.restart_server();
+        self.kill(Role::Command);
+        self.execution.record(self.node.me).has_bad_data = true;
     }
 
     /// Schedules before format 6 spell a stall and a disorder as draws.
@@ -49,8 +59,10 @@ impl NodeStep<'_> {
         for (draw, fault) in
             [(Cluster::STALL, ServerFault::Stall), (Cluster::DISORDER, ServerFault::Disorder)]
         {
-            if let Some(value) = self.cx.fixed_draw(draw) {
-                self.inject(fault, value);
+            if let Some(value) =
+                self.cx.fixed_draw(draw).and_then(|it| fault.at(self.node.me, it.cast_signed()))
+            {
+                self.inject(value);
             }
         }
     }

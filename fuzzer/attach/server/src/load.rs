@@ -27,7 +27,7 @@ fn shape(requests_max: u32) -> Shape {
 
 /// The argument of the operation `load`.
 pub(crate) fn argument(requests_max: u32) -> Argument {
-    Argument::Below(shape(requests_max).register())
+    Argument::Fields(shape(requests_max).kept())
 }
 
 /// The load of one node.

@@ -15,7 +15,7 @@ use crate::waits::THREE_SECONDS;
 use misrule_engine::MAY_LAG;
 use misrule_engine::haste::{is_expected, may_hurry};
 use misrule_world::{
-    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
+    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits, unsupported,
 };
 use std::collections::VecDeque;
 use std::fmt::Write;
@@ -179,7 +179,7 @@ impl RecoveryDriver {
         let first = self.core.trailing_zeros() as NodeId;
         let wait = |timer| Direction::Step(Choice::Timer { node: first, timer });
         if let Some(node) = bits(enabled.paused() & self.core).next() {
-            return Direction::Step(ServerFault::Resume.at(node, 0));
+            return Direction::Step(Choice::Resume { node });
         }
         // A server that is still shutting down would answer from memory, and a long stall would use up the
         // time that the nodes get.

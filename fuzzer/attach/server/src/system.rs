@@ -128,9 +128,9 @@ impl NodeStep<'_> {
                 self.execution.add_fault(name, Some(me));
                 self.upgrade();
             }
-            Action::Kill => self.inject(ServerFault::Kill, 0),
+            Action::Kill => self.inject(Choice::Kill { node: me }),
             Action::ShiftDate(sign) => {
-                self.inject(ServerFault::ClockJump, (sign * argument.cast_signed()).cast_unsigned());
+                self.inject(Choice::ClockJump { node: me, seconds: sign * argument.cast_signed() });
             }
             Action::Operate => {
                 let patience = self.config.patience;
@@ -238,6 +238,15 @@ impl NodeStep<'_> {
         }
     }
 
+    fn handle_fault(&mut self, fault: Choice) {
+        self.inject(fault);
+        // The other faults take effect when time passes.
+        if fault.server_fault().is_some_and(ServerFault::restarts) {
+            self.settle();
+        }
+        self.end();
+    }
+
     fn handle_input(&mut self, input: Input<Message>) {
         let is_inner = take(&mut self.execution.is_inner);
         let me = self.node.me;
@@ -263,15 +272,6 @@ impl NodeStep<'_> {
                 self.begin_wait(timer);
                 return self.set_timers();
             }
-            Input::Request { operation, argument, .. }
-                if let Some(fault) = ServerFault::numbered(operation) =>
-            {
-                self.inject(fault, argument);
-                // The other faults take effect when time passes.
-                if !fault.restarts() {
-                    return self.end();
-                }
-            }
             Input::Request { operation, argument, call, .. } => self.operate(operation, argument, call),
             Input::Local(_) => {}
         }
@@ -284,6 +284,23 @@ impl NodeStep<'_> {
 /// panic is no failure of the server.
 fn own_call<R>(run: impl FnOnce() -> R) -> R {
     machine::own_code(|| outside(run))
+}
+
+impl Servers {
+    fn call(&self, node: &mut Node, cx: &mut Context<Message>, act: impl FnOnce(&mut NodeStep<'_>)) {
+        let mut step =
+            NodeStep { node, config: &self.config, execution: &mut self.execution.borrow_mut(), cx };
+        own_call(|| {
+            // If the call unwinds, that ends the series.
+            let series = self.series.take();
+            step.take_draws();
+            step.begin();
+            let view = observe::is_followed().then(|| step.node.fields.clone());
+            act(&mut step);
+            step.cx.tell_new_view(view.is_some_and(|view| view != step.node.fields));
+            self.series.set(series);
+        });
+    }
 }
 
 impl System for Servers {
@@ -348,18 +365,11 @@ impl System for Servers {
     }
 
     fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
-        let mut step =
-            NodeStep { node, config: &self.config, execution: &mut self.execution.borrow_mut(), cx };
-        own_call(|| {
-            // If the call unwinds, that ends the series.
-            let series = self.series.take();
-            step.take_draws();
-            step.begin();
-            let view = observe::is_followed().then(|| step.node.fields.clone());
-            step.handle_input(input);
-            step.cx.tell_new_view(view.is_some_and(|view| view != step.node.fields));
-            self.series.set(series);
-        });
+        self.call(node, cx, |step| step.handle_input(input));
+    }
+
+    fn inject(&self, node: &mut Node, fault: Choice, cx: &mut Context<Message>) {
+        self.call(node, cx, |step| step.handle_fault(fault));
     }
 
     fn inner_choice(&self, enabled: &Enabled, links: &Messages<'_, Message>) -> Option<Choice> {

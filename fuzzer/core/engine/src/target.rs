@@ -4,7 +4,7 @@ use misrule_world::{Run, SettingError, Settings, Target};
 
 /// Whether a TLA+ specification is attached.
 pub(crate) fn has_specification(run: &dyn Run) -> bool {
-    run.about().tally.of_spec().is_some()
+    run.about().tally.spec.is_some()
 }
 
 /// The `settings` of `target`, with the values in `others` replacing theirs.

@@ -4,7 +4,6 @@
 //! people keep are text.
 
 use bincode::config::{self, Config};
-use misrule_world::with_names;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -20,8 +19,7 @@ const fn config() -> impl Config {
 /// # Panics
 /// If the type has no binary form, such as a sequence of unknown length: a bug of misrule.
 pub fn encode(value: &impl Serialize) -> Vec<u8> {
-    with_names(|| bincode::serde::encode_to_vec(value, config()))
-        .unwrap_or_else(|error| panic!("cannot encode: {error}"))
+    bincode::serde::encode_to_vec(value, config()).unwrap_or_else(|error| panic!("cannot encode: {error}"))
 }
 
 /// Decodes a value. `None` if the bytes are damaged, or some are left over.
@@ -31,7 +29,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 
 /// The value at the start of `bytes`, and the bytes after it.
 pub fn take<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
-    let (value, length) = with_names(|| bincode::serde::borrow_decode_from_slice(bytes, config())).ok()?;
+    let (value, length) = bincode::serde::borrow_decode_from_slice(bytes, config()).ok()?;
     Some((value, &bytes[length..]))
 }
 

@@ -1,7 +1,7 @@
 //! The counters that a world accumulates over its executions.
 
 use misrule_world::observe::SpecCounts;
-use misrule_world::{About, CallCounts, ChoiceKind, ExtraCounts, FaultCount, Run, Tally};
+use misrule_world::{About, CallCounts, ChoiceKind, FaultCount, Run, Tally};
 use serde::{Deserialize, Serialize};
 
 /// The counts of [`Run::about`], or a sum of them.
@@ -11,13 +11,12 @@ pub(crate) struct Counts {
     pub(crate) faults: [FaultCount; ChoiceKind::COUNT],
     pub(crate) overflow: u64,
     pub(crate) calls: CallCounts,
-    pub(crate) extra: ExtraCounts,
 }
 
 impl Counts {
     pub(crate) fn of(run: &dyn Run) -> Self {
         let About { tally, faults, overflow, calls, .. } = run.about();
-        Self { tally, faults, overflow, calls, extra: run.extra_counts() }
+        Self { tally, faults, overflow, calls }
     }
 
     pub(crate) fn add(&mut self, other: &Self) {
@@ -25,16 +24,15 @@ impl Counts {
         add_faults(&mut self.faults, &other.faults);
         self.overflow += other.overflow;
         self.calls.add(other.calls);
-        self.extra.add(&other.extra);
     }
 
     /// The counts of a branch that continued from its origin without a restore. A specification cannot see
     /// such a branch begin, so its execution is counted here.
     pub(crate) fn of_branch(run: &dyn Run, at_origin: &Self) -> Self {
-        let now = Self::of(run);
-        let of_spec = now.tally.of_spec().zip(at_origin.tally.of_spec()).map(|(now, then)| now.since(&then));
-        let mut counts = now.since(at_origin);
-        if of_spec.is_some_and(|spec| spec.steps + spec.refused > 0 || !spec.out_of_bounds.is_empty()) {
+        let mut counts = Self::of(run).since(at_origin);
+        let has_followed =
+            |spec: &SpecCounts| spec.steps + spec.refused > 0 || !spec.out_of_bounds.is_empty();
+        if counts.tally.spec.as_ref().is_some_and(has_followed) {
             let mut branch = SpecCounts::default();
             branch.executions = 1;
             counts.tally.add_spec(&branch);
@@ -59,7 +57,6 @@ impl Counts {
             faults: self.faults,
             overflow: self.overflow - earlier.overflow,
             calls: self.calls.since(earlier.calls),
-            extra: self.extra.since(&earlier.extra),
         }
     }
 }

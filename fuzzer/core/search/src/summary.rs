@@ -14,7 +14,7 @@ use crate::staged::Staged;
 use crate::varying::Covered;
 use misrule_models::stable_hash;
 use misrule_world::function_coverage::FunctionCoverage;
-use misrule_world::{CallCounts, ChoiceKind, DiskEvents, ExtraCounts, FacetId, FaultCount, Tally, mix};
+use misrule_world::{CallCounts, ChoiceKind, DiskEvents, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -53,8 +53,6 @@ pub struct Summary {
     pub exhausted: bool,
     /// The checker's counts.
     pub tally: Tally,
-    /// Its further counts.
-    pub extra: ExtraCounts,
     /// The first execution that reached the campaign's goal.
     pub witness: Option<KeptExecution>,
     /// How far executions have come in the campaign's scenario.
@@ -111,7 +109,6 @@ impl Summary {
     /// Adds the counts of a world that the task is done with.
     pub(crate) fn close(&mut self, counts: &Counts) {
         self.add_counts(&counts.tally, &counts.faults, counts.overflow, counts.calls);
-        self.extra.add(&counts.extra);
     }
 
     fn add_counts(&mut self, tally: &Tally, choices: &[FaultCount], overflow: u64, calls: CallCounts) {
@@ -140,7 +137,6 @@ impl Summary {
         self.staged.add(&other.staged);
         self.first_inconclusive = self.first_inconclusive.take().or_else(|| other.first_inconclusive.clone());
         self.add_counts(&other.tally, &other.choices, other.overflow, other.calls);
-        self.extra.add(&other.extra);
         self.snapshots.add(&other.snapshots);
         self.functions.add(&other.functions);
         self.recovery.add(other.recovery);

@@ -165,7 +165,7 @@ impl Evidence<'_> {
             advice.extend(self.skipped_seeds());
             advice.extend(problems::unchecked(&self.plan.attached));
             advice.extend(problems::lenient_disk(self.plan).filter(|_| self.writes_files));
-            let lacks_preemption = summary.extra.has_threads && !summary.extra.has_preemption;
+            let lacks_preemption = summary.tally.service.has_threads && !summary.tally.service.has_preemption;
             advice.extend(lacks_preemption.then(|| UNPREEMPTED.to_owned()));
         }
         advice

@@ -26,8 +26,7 @@ impl Followed {
     /// without a specification.
     pub(crate) fn take(summary: &mut Summary, plan: &Plan<'_>) -> Option<Self> {
         plan.spec()?;
-        let counts = summary.tally.of_spec().unwrap_or_default();
-        summary.tally = summary.tally.without_spec();
+        let counts = summary.tally.spec.take().unwrap_or_default();
         let notes = plan.skipped.sentences();
         let unchecked = if plan.options.skip_liveness { Vec::new() } else { plan.skipped.properties.clone() };
         Some(Self { counts, executions: summary.executions, notes, unchecked })

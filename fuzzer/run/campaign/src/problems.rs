@@ -290,7 +290,7 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
         let why = if count.applied > 0 { String::new() } else { why(kind, count.drawn) };
         (kind.word().to_owned(), count.applied, why)
     });
-    let of_servers = summary.extra.servers.faults.clone().into_iter();
+    let of_servers = summary.tally.servers.faults.clone().into_iter();
     let faults = faults.chain(of_servers.map(|(kind, count)| (kind.word().to_owned(), count, String::new())));
     let named = |counts: &[(&'static str, u64)]| {
         counts.iter().map(|(name, count)| ((*name).to_owned(), *count, String::new())).collect()

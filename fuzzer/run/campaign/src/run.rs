@@ -31,7 +31,7 @@ use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
 use misrule_search::{Campaign, Outcome, Summary};
-use misrule_world::{ExtraCounts, ServerCounts, Target, Traffic};
+use misrule_world::{ServerCounts, Tally, Target, Traffic};
 use std::time::Duration;
 
 /// After a failure of the steady execution, the campaign looks this long for a short schedule.
@@ -387,7 +387,8 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, .. } = ended;
-    let ExtraCounts { traffic, servers, has_file_write: writes_files, .. } = outcome.summary.extra.clone();
+    let Tally { traffic, servers, service, .. } = outcome.summary.tally.clone();
+    let writes_files = service.has_file_write;
     let servers = plan.target.is_of_servers().then_some(servers);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);

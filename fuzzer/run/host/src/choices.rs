@@ -3,8 +3,7 @@
 use misrule_report::{Choice as Named, Link, Sent, ServerFault as NamedFault, Span};
 use misrule_world::failpoint::{Failpoint, Then};
 use misrule_world::{
-    Argument, Capabilities, Choice, Cluster, Decoded, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT,
-    ServerFault, Vocabulary,
+    Argument, Capabilities, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary,
 };
 
 /// The choice with the target's names. `sent_at` is the step that sent its message, if it has one.
@@ -20,63 +19,65 @@ pub fn named(
         step: sent_at.map(|step| step as usize),
     };
     let among = |names: &[&str], at: u8| or_number(names.get(usize::from(at)).copied(), at);
-    match choice.decode() {
-        Decoded::Server(it) => Named::Server { node: it.node, fault: server_fault(it.kind, it.value) },
-        Decoded::Deliver(id) => Named::Deliver(sent(id)),
-        Decoded::Drop(id) => Named::Drop(sent(id)),
-        Decoded::Duplicate(id) => Named::Duplicate(sent(id)),
-        Decoded::Timer { timer, .. } if capabilities.has_waits => {
+    match choice {
+        Choice::Deliver(id) => Named::Deliver(sent(id)),
+        Choice::Drop(id) => Named::Drop(sent(id)),
+        Choice::Duplicate(id) => Named::Duplicate(sent(id)),
+        Choice::Timer { timer, .. } if capabilities.has_waits => {
             Named::Wait { time: (timer > 0).then(|| among(&vocabulary.timers, timer)) }
         }
-        Decoded::Timer { node, timer } => Named::Timer { node, name: among(&vocabulary.timers, timer) },
-        Decoded::Local { node, step } => Named::Local { node, name: among(&vocabulary.locals, step) },
-        Decoded::Request { node, operation: at, client, argument } => Named::Request {
+        Choice::Timer { node, timer } => Named::Timer { node, name: among(&vocabulary.timers, timer) },
+        Choice::Local { node, step } => Named::Local { node, name: among(&vocabulary.locals, step) },
+        Choice::Request { node, operation: at, client, argument } => Named::Request {
             node,
             operation: operation(vocabulary, at, argument),
             client: (client != NO_CLIENT).then_some(client),
         },
-        Decoded::Retry { node, client } => Named::Retry { node, client },
-        Decoded::Abandon { client } => Named::Abandon { client },
-        Decoded::Crash { node, keep } => {
+        Choice::Retry { node, client } => Named::Retry { node, client },
+        Choice::Abandon { client } => Named::Abandon { client },
+        Choice::Crash { node, keep } => {
             Named::Crash { node, keep: (keep != Keep::NONE).then(|| keep.to_string()) }
         }
-        Decoded::CrashAt { node, at, keep } => Named::CrashAt { node, at, is_late: keep == Keep::SENT },
-        Decoded::Restart { node } => Named::Restart { node },
-        Decoded::Cut { from, to } => Named::Cut(Link { from, to }),
-        Decoded::Heal { from, to } => Named::Heal(Link { from, to }),
-        Decoded::Clog { from, to } => Named::Clog(Link { from, to }),
-        Decoded::Unclog { from, to } => Named::Unclog(Link { from, to }),
-        Decoded::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
-        Decoded::Draw { node, name: Cluster::STALL, value } if capabilities.is_of_servers => {
-            Named::Server { node, fault: server_fault(ServerFault::Stall, value) }
+        Choice::CrashAt { node, at, keep } => Named::CrashAt { node, at, is_late: keep == Keep::SENT },
+        Choice::Restart { node } => Named::Restart { node },
+        Choice::Cut { from, to } => Named::Cut(Link { from, to }),
+        Choice::Heal { from, to } => Named::Heal(Link { from, to }),
+        Choice::Clog { from, to } => Named::Clog(Link { from, to }),
+        Choice::Unclog { from, to } => Named::Unclog(Link { from, to }),
+        Choice::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
+        Choice::Draw { node, name: Cluster::STALL, value } if capabilities.is_of_servers => {
+            Named::Server { node, fault: server_fault(Choice::Stall { node, milliseconds: value as u16 }) }
         }
-        Decoded::Draw { node, name, value } => {
+        Choice::Draw { node, name, value } => {
             let draw = vocabulary.draws.get(usize::from(name));
             Named::Draw { node, name: or_number(draw.map(|draw| draw.name), name), value }
         }
-        Decoded::Jump { node, ticks } => Named::Jump { node, ticks },
-        Decoded::Recover { core } => {
+        Choice::Jump { node, ticks } => Named::Jump { node, ticks },
+        Choice::Recover { core } => {
             let beyond = misrule_world::CORE_NODES_MAX..vocabulary.nodes;
             Named::Recover { core: misrule_world::bits(core).chain(beyond).collect() }
         }
+        _ => Named::Server { node: choice.about().0, fault: server_fault(choice) },
     }
 }
 
 /// How reports describe a fault, and how long their timeline shows it.
-fn server_fault(kind: ServerFault, value: u32) -> NamedFault {
-    let (part, what, span) = match kind {
-        ServerFault::Pause => (None, "is paused".to_owned(), Span::Pause),
-        ServerFault::Resume => (None, "runs again".to_owned(), Span::EndOfPause),
-        ServerFault::Stall => (Some("syncs"), format!("hang for {value}ms"), Span::Milliseconds(value)),
-        ServerFault::Disorder => (Some("threads"), "race".to_owned(), Span::NextWait),
-        ServerFault::Kill => (None, "is killed and restarts".to_owned(), Span::Instant),
-        ServerFault::Stop => (None, "gets SIGTERM".to_owned(), Span::UntilStart),
-        ServerFault::ClockJump => {
-            (Some("clock"), format!("jumps by {:+}s", value.cast_signed()), Span::Instant)
+fn server_fault(fault: Choice) -> NamedFault {
+    let kind = fault.server_fault().expect("`named` has an arm for each other choice");
+    let (part, what, span) = match fault {
+        Choice::Pause { .. } => (None, "is paused".to_owned(), Span::Pause),
+        Choice::Resume { .. } => (None, "runs again".to_owned(), Span::EndOfPause),
+        Choice::Stall { milliseconds, .. } => {
+            (Some("syncs"), format!("hang for {milliseconds}ms"), Span::Milliseconds(milliseconds.into()))
         }
-        ServerFault::Wipe => (None, "restarts on an empty disk".to_owned(), Span::Instant),
-        ServerFault::Damage => (None, "restarts with a damaged file".to_owned(), Span::Instant),
-        ServerFault::Failpoint => (None, failpoint(Failpoint::of(value)), Span::Later),
+        Choice::Disorder { .. } => (Some("threads"), "race".to_owned(), Span::NextWait),
+        Choice::Kill { .. } => (None, "is killed and restarts".to_owned(), Span::Instant),
+        Choice::Stop { .. } => (None, "gets SIGTERM".to_owned(), Span::UntilStart),
+        Choice::ClockJump { seconds, .. } => (Some("clock"), format!("jumps by {seconds:+}s"), Span::Instant),
+        Choice::Wipe { .. } => (None, "restarts on an empty disk".to_owned(), Span::Instant),
+        Choice::Damage { .. } => (None, "restarts with a damaged file".to_owned(), Span::Instant),
+        _ if let Some(point) = fault.failpoint() => (None, failpoint(point), Span::Later),
+        _ => (None, format!("has the fault `{}`", kind.word()), Span::Instant),
     };
     NamedFault { word: kind.word(), part, what, span, restarts: kind.restarts() }
 }
@@ -98,7 +99,7 @@ fn operation(vocabulary: &Vocabulary, at: u8, argument: u32) -> String {
     let name = operation.name;
     let Keyed { key, from, value } = Keyed::of(argument);
     match operation.argument {
-        Argument::Below(_) if let Some(shape) = operation.argument.shape() => {
+        Argument::Fields(shape) => {
             format!("{name}{}", shape.print(argument))
         }
         Argument::None => name.to_owned(),

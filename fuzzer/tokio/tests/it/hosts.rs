@@ -99,7 +99,7 @@ fn a_fault_of_a_host_counts_once_it_strikes() {
     let mut world = crate::world::World::of(service(counter().own_faults(&["repeats"])), "");
     world.step(Choice::Draw { node: 2, name: 2, value: 0 });
     world.step(Choice::Request { node: 0, operation: 0, argument: 0, client: 0 });
-    assert!(world.run.extra_counts().host_faults.is_empty());
+    assert!(world.run.about().tally.service.host_faults.is_empty());
     world.settle();
-    assert_eq!(world.run.extra_counts().host_faults, [("repeats".to_owned(), 1)].into());
+    assert_eq!(world.run.about().tally.service.host_faults, [("repeats".to_owned(), 1)].into());
 }

@@ -68,7 +68,7 @@ fn follow(target: &Target, map: &[u8], steps: u64) -> (Option<Violation>, Vec<(&
     let mut run = open(&target, &[], "no-crash", &[]);
     let drive = Drive { steps, length: 200, ..Drive::default() };
     let violation = Driver::new(FaultProfile::None).drive(&mut *run, drive).violation;
-    let counts = run.about().tally.of_spec().unwrap();
+    let counts = run.about().tally.spec.unwrap();
     assert_eq!(counts.out_of_bounds, []);
     (violation, counts.actions)
 }

@@ -100,7 +100,7 @@ fn a_campaign_counts_the_datagrams_that_it_disturbs() {
             run.step(misrule_world::Choice::Deliver(id), report);
         }
     }
-    let counts = run.extra_counts().datagrams;
+    let counts = run.about().tally.service.datagrams;
     assert!(
         [counts.lost, counts.delayed, counts.duplicated].iter().all(|count| (1..40).contains(count)),
         "{counts:?}"

@@ -4,7 +4,7 @@ mod phases;
 
 use misrule_engine::sampler::{Sampler, Tuning};
 use misrule_engine::{Examination, Tactics};
-use misrule_world::{Choice, Decoded, Enabled, NodeId, Rng, Timing};
+use misrule_world::{Choice, Enabled, NodeId, Rng, Timing};
 use phases::Phases;
 
 pub(crate) static TACTICS: &dyn Tactics = &ProgramTactics;
@@ -23,7 +23,7 @@ impl Tactics for ProgramTactics {
     }
 
     fn hidden_fault(&self, choice: Choice, _: &Enabled) -> Option<(&'static str, NodeId)> {
-        let Decoded::Draw { node, name, .. } = choice.decode() else { return None };
+        let Choice::Draw { node, name, .. } = choice else { return None };
         match name {
             Timing::HOLD | Timing::ORDER => Some(("threads that race", node)),
             Timing::OVERTAKE => Some(("a link to a service that reorders", node)),

@@ -67,7 +67,7 @@ impl Operations {
         for operation @ &Operation { name, argument, weight } in entry.operations {
             let is_offered = (templates.is_empty() || templates.contains_key(name))
                 && (name != "cas" || settings.is_on("cas"));
-            let argument = bank::fields_of(operation).map_or(argument, |it| Argument::Below(it.register()));
+            let argument = bank::fields_of(operation).map_or(argument, |it| Argument::Fields(it.kept()));
             let weight = weight * WEIGHT * u16::from(is_offered);
             all.push((Operation { name, argument, weight }, Action::Workload));
         }
@@ -115,8 +115,7 @@ impl Operations {
         for (name, (prefix, _)) in commands {
             let shape = Shape::record([("seed", Shape::below(SEEDS))]).expect("one field fits");
             let weight = WEIGHT * u16::from(prefix.is_drawn());
-            let operation =
-                Operation { name: kept(name), argument: Argument::Below(shape.register()), weight };
+            let operation = Operation { name: kept(name), argument: Argument::Fields(shape.kept()), weight };
             self.add("template", operation, Action::Command(*prefix))?;
         }
         Ok(())

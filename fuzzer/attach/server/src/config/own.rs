@@ -110,7 +110,7 @@ impl OwnOperation {
     }
 
     pub(super) fn argument(&self) -> Argument {
-        if self.chosen.is_empty() { Argument::None } else { Argument::Below(self.shape.register()) }
+        if self.chosen.is_empty() { Argument::None } else { Argument::Fields(self.shape.kept()) }
     }
 
     /// The body of a request.

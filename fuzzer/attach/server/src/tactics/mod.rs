@@ -15,9 +15,7 @@ use misrule_engine::sampler::{Sampler, Tuning, one_of};
 use misrule_engine::{Copier, Examination, Minimizer, Numbers, Participants, Tactics, draw_value};
 use misrule_world::failpoint::{self, Failpoint, FunctionId, Then};
 use misrule_world::scenario::Subject;
-use misrule_world::{
-    Choice, Cluster, Decoded, Enabled, FaultWeights, NodeFault, NodeId, Rng, ServerFault, bits,
-};
+use misrule_world::{Choice, Cluster, Enabled, FaultWeights, NodeFault, NodeId, Rng, ServerFault, bits};
 
 pub(crate) static TACTICS: &dyn Tactics = &ServerTactics;
 
@@ -50,12 +48,10 @@ struct ServerTactics;
 /// The choice with a kill in place of its crash.
 fn without_power_loss(choice: Choice) -> Choice {
     if let Choice::Crash { node, .. } | Choice::CrashAt { node, .. } = choice {
-        return ServerFault::Kill.at(node, 0);
+        return Choice::Kill { node };
     }
-    let Some(fault) = choice.server_fault() else { return choice };
-    let crashing = fault.failpoint().filter(|point| point.then == Then::Crash);
-    crashing
-        .map_or(choice, |point| fault.kind.at(fault.node, Failpoint { then: Then::Kill, ..point }.value()))
+    let crashing = choice.failpoint().filter(|point| point.then == Then::Crash);
+    crashing.map_or(choice, |point| Failpoint { then: Then::Kill, ..point }.at(choice.about().0))
 }
 
 impl Tactics for ServerTactics {
@@ -70,12 +66,11 @@ impl Tactics for ServerTactics {
     fn weakened(&self, choices: &[Choice]) -> Option<Vec<Choice>> {
         let mut weaker = Vec::with_capacity(choices.len());
         for &choice in choices {
-            match choice.server_fault() {
+            match choice {
                 // Without the wait, the next requests would reach the server that is ending.
-                Some(fault) if fault.kind == ServerFault::Kill => weaker.extend([
-                    ServerFault::Stop.at(fault.node, 0),
-                    Choice::Timer { node: 0, timer: Cluster::SECOND },
-                ]),
+                Choice::Kill { node } => {
+                    weaker.extend([Choice::Stop { node }, Choice::Timer { node: 0, timer: Cluster::SECOND }])
+                }
                 _ => weaker.push(without_power_loss(choice)),
             }
         }
@@ -122,7 +117,7 @@ impl Tactics for ServerTactics {
 
     fn fault_for(&self, subject: &Subject, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         match subject {
-            Subject::Fault(_, Some(function)) => {
+            Subject::Fault(_, Some((function, _))) => {
                 draw::draw_failpoint(FunctionId::register(function)?, node, enabled, rng)
             }
             Subject::Fault(kind, None) => draw::draw_server_fault(*kind, node, enabled, rng),
@@ -169,10 +164,10 @@ impl Tactics for ServerTactics {
 
     /// Only schedules before format 6 have such draws and requests.
     fn hidden_fault(&self, choice: Choice, enabled: &Enabled) -> Option<(&'static str, NodeId)> {
-        let kind = match choice.decode() {
-            Decoded::Draw { name: Cluster::STALL, .. } => ServerFault::Stall,
-            Decoded::Draw { name: Cluster::DISORDER, .. } => ServerFault::Disorder,
-            Decoded::Request { operation, .. } => match operation.checked_sub(enabled.cluster()?.kill)? {
+        let kind = match choice {
+            Choice::Draw { name: Cluster::STALL, .. } => ServerFault::Stall,
+            Choice::Draw { name: Cluster::DISORDER, .. } => ServerFault::Disorder,
+            Choice::Request { operation, .. } => match operation.checked_sub(enabled.cluster()?.kill)? {
                 0 => ServerFault::Kill,
                 1 | 2 => ServerFault::ClockJump,
                 _ => return None,

@@ -2,7 +2,7 @@
 
 use crate::waits::{self, THREE_SECONDS};
 use misrule_engine::{Item, Minimizer};
-use misrule_world::{Choice, ClientEvent, Cluster, InjectedFault, Keep};
+use misrule_world::{Choice, ClientEvent, Cluster, Keep};
 
 /// Any number of a message may equal that of a call by chance, so only the first few are tried.
 const NAMED_MAX: usize = 2;
@@ -81,7 +81,7 @@ pub(super) fn replace_inner_faults(minimizer: &mut Minimizer<'_>) {
     for at in (0..minimizer.items().len()).rev() {
         let ending = match minimizer.items().get(at).map(|item| item.choice) {
             Some(Choice::CrashAt { node, .. }) => Some(Choice::Crash { node, keep: Keep::NONE }),
-            choice => choice.as_ref().and_then(Choice::server_fault).and_then(InjectedFault::ending),
+            choice => choice.as_ref().and_then(Choice::ending),
         };
         let Some(ending) = ending else { continue };
         let mut others = minimizer.items().to_vec();
@@ -107,11 +107,7 @@ pub(super) fn replace_inner_faults(minimizer: &mut Minimizer<'_>) {
 /// Deletes the failpoints that only hold a thread, and shortens all waits. A hold may do no more than
 /// delay a request until late in a wait, and then neither can go alone.
 pub(super) fn drop_holds(minimizer: &mut Minimizer<'_>) {
-    let only_holds = |item: &Item| {
-        item.choice
-            .server_fault()
-            .is_some_and(|fault| fault.failpoint().is_some() && fault.ending().is_none())
-    };
+    let only_holds = |item: &Item| item.choice.failpoint().is_some() && item.choice.ending().is_none();
     if !minimizer.exhausted() && minimizer.items().iter().any(only_holds) {
         let others = minimizer.items().iter().filter(|item| !only_holds(item));
         let candidate: Vec<Item> = others.map(|item| shorter_wait(item).unwrap_or(*item)).collect();

@@ -21,8 +21,8 @@ fn a_sample_is_followed_and_the_search_goes_as_without_it() {
     let setup = setup(&target, "none", &["shape"]);
     let run = |target, conformance| campaign(target, &setup, &options(500, conformance), 1).unwrap().summary;
     let (plain, sampled) = (run(&target, Conformance::Off), run(&target, Conformance::Sampled));
-    assert_eq!((plain.tally.of_spec(), plain.corpus_digest), (None, sampled.corpus_digest));
-    let counts = sampled.tally.of_spec().unwrap();
+    assert_eq!((plain.tally.spec.clone(), plain.corpus_digest), (None, sampled.corpus_digest));
+    let counts = sampled.tally.spec.clone().unwrap();
     let share = sampled.steps / FOLLOWED_ONE_IN;
     assert!((share / 2..share * 2).contains(&counts.steps), "{counts:?} of {} steps", sampled.steps);
     let never: Vec<_> = counts.actions.iter().filter(|(_, count)| *count == 0).collect();
@@ -35,7 +35,7 @@ fn a_costly_specification_follows_less() {
     let setup = setup(&target, "none", &[]);
     let options = Options { guidance: "random".to_owned(), ..options(500, Conformance::Sampled) };
     let summary = campaign(&target, &setup, &options, 1).unwrap().summary;
-    let counts = summary.tally.of_spec().unwrap();
+    let counts = summary.tally.spec.clone().unwrap();
     assert!(counts.work > 2_000 * counts.steps, "{counts:?}");
     assert!(
         (1..summary.steps / FOLLOWED_ONE_IN / 3).contains(&counts.steps),
@@ -51,7 +51,7 @@ fn every_execution_with_new_coverage_is_followed() {
     let options = Options { guidance: "random".to_owned(), ..options(200, Conformance::Sampled) };
     let followed = |lenses: &[&str]| {
         let summary = campaign(&target, &setup(&target, "none", lenses), &options, 1).unwrap().summary;
-        summary.tally.of_spec().unwrap().executions
+        summary.tally.spec.clone().unwrap().executions
     };
     let counts = [followed(&[]), followed(&["happens-before"])];
     assert!(counts[0] < 5 && counts[1] > 40, "{counts:?}");
@@ -73,7 +73,7 @@ fn marks_change_no_count_and_no_verdict() {
             let target = followed(BY_EVENTS, "", true);
             let Outcome { summary, failures, .. } =
                 campaign(&target, &setup(&target, bug, &["happens-before"]), &options, workers).unwrap();
-            (summary.tally.of_spec().unwrap(), failures)
+            (summary.tally.spec.clone().unwrap(), failures)
         };
         let (counts, failures) = run(1);
         assert_eq!((counts.refused == 0, failures.is_empty()), (bug == "none", bug == "none"), "{counts:?}");
@@ -91,7 +91,10 @@ fn always_processes_and_a_lens_follow_every_execution() {
     ] {
         let outcome =
             campaign(&target, &setup(&target, "none", &[lens]), &options(30, conformance), 1).unwrap();
-        assert_eq!((outcome.summary.tally.of_spec().unwrap().executions, outcome.failures), (30, Vec::new()));
+        assert_eq!(
+            (outcome.summary.tally.spec.clone().unwrap().executions, outcome.failures),
+            (30, Vec::new())
+        );
     }
 }
 
@@ -143,7 +146,7 @@ fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
             let Outcome { summary, failures, .. } =
                 campaign(&target, &setup(&target, "overwrites", lenses), &options, workers).unwrap();
             assert!(summary.kept > 0 && summary.steps_returning == 0, "it returns by snapshots");
-            (summary.corpus_digest, summary.cells, summary.tally.of_spec().unwrap(), failures)
+            (summary.corpus_digest, summary.cells, summary.tally.spec.clone().unwrap(), failures)
         };
         let one = run(1, true, SnapshotUse::On);
         assert_eq!(run(2, true, SnapshotUse::On), one, "two workers");

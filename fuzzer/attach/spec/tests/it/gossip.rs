@@ -195,7 +195,7 @@ pub(crate) fn replayed(target: &Target, bug: &str, choices: &str) -> (Replay, Sp
     let mut run = target.open(&setup(target, bug, &[])).unwrap();
     let replay = replay(&mut *run, 0, &schedule(choices), SPEC, false, &mut |_, _| {});
     assert_eq!(replay.drift, []);
-    (replay, run.about().tally.of_spec().unwrap())
+    (replay, run.about().tally.spec.unwrap())
 }
 
 /// A campaign whose jobs go to `workers` in turn, the last one given out first. With no worker, each job

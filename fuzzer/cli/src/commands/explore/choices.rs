@@ -2,8 +2,8 @@
 //! that make sense.
 
 use misrule_world::{
-    Argument, Choice, ChoiceKind, DiskOutcome, Enabled, InjectedFault, Keep, Keyed, KeyedValues, MessageId,
-    NodeId, ServerFault, bits,
+    Argument, Choice, ChoiceKind, DiskOutcome, Enabled, Keep, Keyed, KeyedValues, MessageId, NodeId,
+    ServerFault, bits,
 };
 
 /// At most this many values are offered for a bounded argument.
@@ -52,7 +52,7 @@ fn requests(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
 
 fn arguments(argument: Argument, node: NodeId, enabled: &Enabled) -> Vec<u32> {
     match argument {
-        _ if let Some(shape) = argument.shape() => {
+        Argument::Fields(shape) => {
             let mut rng = misrule_world::Rng::new(0);
             let drawn = (0..VALUES_MAX).map(|_| shape.draw(node, enabled.nodes, &mut rng));
             drawn.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
@@ -87,8 +87,9 @@ fn faults(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
         }
     }
     let plain = ServerFault::ALL.into_iter().filter(|kind| kind.value_max() == 0);
-    let possible = plain.filter(|&kind| enabled.refusal_of(InjectedFault { kind, node, value: 0 }).is_none());
-    all.extend(possible.map(|kind| kind.at(node, 0)));
+    all.extend(
+        plain.filter_map(|kind| kind.at(node, 0)).filter(|fault| enabled.refusal_of(*fault).is_none()),
+    );
     if !enabled.is_up(node) {
         all.push(Choice::Restart { node });
     }

@@ -138,7 +138,7 @@ impl CampaignSummary<'_> {
             ServerFault::faults().map(move |kind| (kind.word(), count(kind)))
         });
         let summary = &self.0.outcome.summary;
-        let of_hosts = summary.extra.host_faults.iter();
+        let of_hosts = summary.tally.service.host_faults.iter();
         let of_hosts =
             of_hosts.map(|(word, &count)| (word.as_str(), FaultCount { drawn: count, applied: count }));
         let usual = faults(summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers);
@@ -365,7 +365,7 @@ impl CampaignSummary<'_> {
         if !faults.is_empty() {
             let _ = writeln!(out, "faults     {}", faults.join(", "));
         }
-        let datagrams = summary.extra.datagrams;
+        let datagrams = summary.tally.service.datagrams;
         if datagrams != misrule_world::DatagramFaults::default() {
             let [lost, delayed, duplicated] =
                 [datagrams.lost, datagrams.delayed, datagrams.duplicated].map(grouped);

@@ -145,11 +145,10 @@ fn is_in_range(choice: Choice, names: &Vocabulary) -> bool {
     let Choice::Request { operation, argument, .. } = choice else { return true };
     let form = names.operations[usize::from(operation)].argument;
     match form {
-        _ if form.shape().is_some() => true,
         Argument::Below(bound) => argument < bound,
         Argument::Peer => argument < names.nodes.into(),
         Argument::Keyed { keys, .. } => Keyed::of(argument).key < keys,
-        Argument::None | Argument::Fresh => true,
+        Argument::None | Argument::Fresh | Argument::Fields(_) => true,
     }
 }
 

@@ -10,12 +10,12 @@ use misrule_world::{Choice, Report, Run, Violation};
 
 /// Executes the choices with the specification. Returns the execution and the specification's counts for it.
 fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecCounts) {
-    let before = run.about().tally.of_spec().unwrap_or_default();
+    let before = run.about().tally.spec.unwrap_or_default();
     let mut watch = PropertyWatch::default();
     let mut execution = Execution::default();
     let mode = Mode { seed, watch: SPEC, if_disabled: IfDisabled::Skip };
     execute(run, mode, choices, None, &mut watch, &mut Report::default(), &mut execution);
-    (execution, watch.tally(run).of_spec().unwrap_or_default().since(&before))
+    (execution, watch.tally(run).spec.unwrap_or_default().since(&before))
 }
 
 /// Refines `verdict` for nodes that are processes. Returns it unchanged if the replays differ or time out.

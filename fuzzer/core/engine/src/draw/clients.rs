@@ -80,7 +80,7 @@ pub(crate) fn peer(enabled: &Enabled, node: NodeId, rng: &mut Rng) -> NodeId {
 /// Draws the argument of a request to `node`.
 pub fn draw_argument(argument: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {
     match argument {
-        _ if let Some(shape) = argument.shape() => {
+        Argument::Fields(shape) => {
             // Requests that differ in one field conflict far more often than independent ones.
             let last = enabled.last_argument(argument).filter(|it| shape.takes(*it, node, enabled.nodes));
             match last.filter(|_| rng.chance(1, 2)) {

@@ -8,9 +8,7 @@ mod links;
 use crate::tactics_of;
 use clients::Operations;
 use links::Pending;
-use misrule_world::{
-    Choice, ChoiceKind, Decoded, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng,
-};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng};
 
 /// Each execution multiplies the weights of these kinds by one of their factors. No fixed rate suits all
 /// systems and all bugs.
@@ -247,8 +245,8 @@ impl ChoiceGenerator {
             ChoiceKind::Draw => {
                 let draw = tactics_of(enabled).draw(&self.faults, enabled, rng);
                 // A host's own faults count as those of a disk, so a profile without faults has none.
-                let is_fault = |it: &Choice| match it.decode() {
-                    Decoded::Draw { name, .. } => enabled.hosts().owners_of(name).is_some(),
+                let is_fault = |it: &Choice| match *it {
+                    Choice::Draw { name, .. } => enabled.hosts().owners_of(name).is_some(),
                     _ => false,
                 };
                 draw.filter(|it| self.faults.draws(ChoiceKind::Disk) || !is_fault(it))
@@ -264,7 +262,7 @@ impl ChoiceGenerator {
             }
             ChoiceKind::Abandon => clients::abandon(enabled, rng),
             // The campaign decides which executions end in a recovery.
-            ChoiceKind::Recover => None,
+            _ => None,
         }
     }
 

@@ -7,9 +7,7 @@ use crate::replay::Replay;
 use crate::watch::{FULL, watches};
 use crate::{examination_of, tactics_of};
 use misrule_history::sort::sort_by_number;
-use misrule_world::{
-    Choice, ChoiceKind, Decoded, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits,
-};
+use misrule_world::{Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Link = (NodeId, NodeId);
@@ -23,14 +21,14 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     let numbering = run.vocabulary().numbering();
     let own_link_pauses = examination_of(run).own_link_pauses;
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    let failpoints = replay.choices.iter().filter_map(|choice| choice.server_fault()?.failpoint()).count();
+    let failpoints = replay.choices.iter().filter_map(Choice::failpoint).count();
     for choice in replay.choices.iter().filter(|choice| choice.role() == Role::Fault) {
-        let (phrase, place) = match choice.decode() {
-            Decoded::Clog { from, to } if from == to && own_link_pauses => ("a pause", numbering.name(to)),
-            Decoded::Server(fault) => {
-                let named = fault.failpoint().filter(|_| failpoints <= FUNCTIONS_MAX);
+        let (phrase, place) = match *choice {
+            Choice::Clog { from, to } if from == to && own_link_pauses => ("a pause", numbering.name(to)),
+            _ if let Some(kind) = choice.server_fault() => {
+                let named = choice.failpoint().filter(|_| failpoints <= FUNCTIONS_MAX);
                 let function = named.map_or_default(|it| format!(" in {}", it.name()));
-                (fault.kind.phrase(), numbering.name(fault.node) + &function)
+                (kind.phrase(), numbering.name(choice.about().0) + &function)
             }
             _ => (phrase(choice.kind()), place(*choice, numbering)),
         };
@@ -43,7 +41,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
     for choice in &replay.choices {
-        let Decoded::Draw { node, name, .. } = choice.decode() else { continue };
+        let Choice::Draw { node, name, .. } = *choice else { continue };
         if enabled.preempting_draw() == Some(name) {
             places.entry("a preemption").or_default().insert(numbering.name(node));
         } else if enabled.hosts().owners_of(name).is_some() {

@@ -4,7 +4,7 @@ use super::fields::{is_digest, is_role};
 use super::{FieldOf, Late};
 use crate::replay::{Step, Trace};
 use crate::source::Source;
-use misrule_world::{Choice, Decoded, NodeId, Timing, Violation, log};
+use misrule_world::{Choice, NodeId, Timing, Violation, log};
 use std::collections::BTreeSet;
 
 /// If the violation names no field, this many of the node's last state changes are shown.
@@ -94,11 +94,11 @@ pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
 /// For a system with [its own clock](Timing): the draws and inputs that made threads race, and the steps that
 /// resumed a held thread.
 pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
-    let races = |(at, step): (usize, &Step)| match step.choice.map(Choice::decode) {
-        Some(Decoded::Draw { node, name: Timing::HOLD | Timing::ORDER, .. }) => {
+    let races = |(at, step): (usize, &Step)| match step.choice {
+        Some(Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. }) => {
             [Some(at), next_call(trace, at, node)]
         }
-        Some(Decoded::Local { step: Timing::RESUME, .. }) => [Some(at), None],
+        Some(Choice::Local { step: Timing::RESUME, .. }) => [Some(at), None],
         _ => [None; 2],
     };
     let all: Vec<usize> = trace.steps.iter().enumerate().flat_map(races).flatten().collect();

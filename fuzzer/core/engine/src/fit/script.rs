@@ -52,10 +52,9 @@ fn requests(choices: &mut [Choice], wanted: usize) -> impl Iterator<Item = &mut 
 /// alike.
 fn form(operation: &Operation) -> Argument {
     match operation.argument {
-        typed if typed.shape().is_some() => typed,
         Argument::Keyed { values, .. } => Argument::Keyed { keys: 0, values },
         Argument::Fresh | Argument::Below(_) | Argument::Peer => Argument::Fresh,
-        Argument::None => Argument::None,
+        same @ (Argument::None | Argument::Fields(_)) => same,
     }
 }
 

@@ -8,7 +8,7 @@ use super::Minimizer;
 use super::candidate::{Candidate, Repair};
 use super::item::Item;
 use misrule_models::stable_hash;
-use misrule_world::Decoded;
+use misrule_world::Choice;
 
 /// Shorter schedules skip this pass, because the other passes are fast enough for them.
 const STEPS_MIN: usize = 40;
@@ -21,8 +21,8 @@ fn is_fault(item: &Item) -> bool {
 
 /// The external choices, in groups that are deleted together, such as all cuts of one partition.
 fn external_groups(items: &[Item]) -> Vec<Vec<Item>> {
-    let is_outside = |item: &&Item| match item.choice.decode() {
-        Decoded::Timer { .. } | Decoded::Local { .. } | Decoded::Draw { .. } => false,
+    let is_outside = |item: &&Item| match item.choice {
+        Choice::Timer { .. } | Choice::Local { .. } | Choice::Draw { .. } => false,
         _ => item.choice.message().is_none(),
     };
     let outside: Vec<Item> = items.iter().filter(is_outside).copied().collect();

@@ -9,7 +9,7 @@ use super::candidate::{Candidate, Repair};
 use super::item::Item;
 use super::{Executor, Minimizer};
 use crate::replay::{Step, replay};
-use misrule_world::{Choice, Decoded, Schedule, Vocabulary};
+use misrule_world::{Choice, Schedule, Vocabulary};
 
 /// How many steps at the start of a schedule are sampled to see whether most steps draw.
 const PROBE_STEPS: usize = 64;
@@ -79,7 +79,7 @@ fn pins(step: &Step, vocabulary: &Vocabulary) -> impl Iterator<Item = Choice> {
 }
 
 fn is_draw(choice: Choice) -> bool {
-    matches!(choice.decode(), Decoded::Draw { .. })
+    matches!(choice, Choice::Draw { .. })
 }
 
 /// Whether `candidate` is shorter than `current`, pins aside.

@@ -249,6 +249,7 @@ impl Driver<'_> {
         let enabled = self.run.enabled();
         let bound = match enabled.operations[usize::from(operation)].1 {
             Argument::Below(bound) => bound,
+            Argument::Fields(shape) => shape.count(),
             Argument::Peer => enabled.nodes.into(),
             Argument::None => 1,
             // A probe repeats its request, but these arguments must not repeat.

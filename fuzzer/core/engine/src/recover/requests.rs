@@ -60,7 +60,7 @@ pub(super) fn argument(kind: Argument, turn: u32, peer: NodeId, enabled: &Enable
             let value = if values == KeyedValues::None { 0 } else { fresh };
             Keyed { key, from: 0, value }.argument()
         }
-        _ if let Some(shape) = kind.shape() => turn % shape.count(),
+        Argument::Fields(shape) => turn % shape.count(),
         Argument::None => 0,
         Argument::Fresh => enabled.fresh,
         Argument::Below(bound) => turn % bound.max(1),

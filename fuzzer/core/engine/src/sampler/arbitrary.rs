@@ -37,21 +37,7 @@ pub fn arbitrary(
         }),
         ChoiceKind::Restart => (!enabled.is_up(node)).then_some(Choice::Restart { node }),
         ChoiceKind::Request => request(rng.bit_of(enabled.up)?, |_| 1, enabled, rng),
-        ChoiceKind::Deliver
-        | ChoiceKind::Timer
-        | ChoiceKind::Local
-        | ChoiceKind::Draw
-        | ChoiceKind::Drop
-        | ChoiceKind::Duplicate
-        | ChoiceKind::Cut
-        | ChoiceKind::Heal
-        | ChoiceKind::Retry
-        | ChoiceKind::Abandon
-        | ChoiceKind::Clog
-        | ChoiceKind::Unclog
-        | ChoiceKind::Jump => generator.of_kind(kind, enabled, rng),
-        // The campaign decides which executions end in a liveness phase.
-        ChoiceKind::Recover => None,
+        _ => generator.of_kind(kind, enabled, rng),
     }
 }
 

@@ -81,7 +81,7 @@ impl SpecCost {
         let mut spec_cost = Self::default();
         for summary in summaries {
             spec_cost.searched += summary.steps + summary.recovery.steps;
-            spec_cost.charge(&summary.tally.of_spec().unwrap_or_default());
+            spec_cost.charge(&summary.tally.spec.clone().unwrap_or_default());
         }
         spec_cost
     }
@@ -121,7 +121,7 @@ impl Credit {
 }
 
 fn counts(run: &dyn Run) -> SpecCounts {
-    run.about().tally.of_spec().unwrap_or_default()
+    run.about().tally.spec.unwrap_or_default()
 }
 
 /// Replays choices until the specification has done `work_max` work after the origin, and saves checkpoints

@@ -272,7 +272,7 @@ mod tests {
         for (typed, clean) in [
             (("CLIENTS ", " 3 # why"), ("clients", "3")),
             (("sessions", "3"), ("clients", "3")),
-            (("Pre\u{2011}Vote", "ON"), ("pre-vote", "on")),
+            (("Pre-Vote", "ON"), ("pre-vote", "on")),
             (("without", "A-B + c"), ("without", "a-b+c")),
             (("without", "None"), ("without", "none")),
             (("node", " ./My Node # 1"), ("node", "./My Node # 1")),

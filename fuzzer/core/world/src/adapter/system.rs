@@ -94,6 +94,12 @@ pub trait System: Sized + 'static {
         crate::Hosts::default()
     }
 
+    /// Carries out a [fault of a server](Choice::server_fault). No other system gets one.
+    #[doc(hidden)]
+    fn inject(&self, _node: &mut Self::Node, _fault: Choice, _cx: &mut Context<Self::Message>) {
+        unreachable!("the world refuses the faults of servers for other systems")
+    }
+
     /// The next choice that the system makes itself within the running step: a delivery, a timer or an
     /// abandoned call. The world calls this until it returns `None`. For misrule's other crates; it may
     /// change in any release.

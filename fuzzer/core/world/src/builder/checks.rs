@@ -9,8 +9,7 @@ use crate::checker::stale::StaleViews;
 use crate::checker::{Checker, Seen};
 use crate::liveness::Recovers;
 use crate::liveness::eventually::Eventually;
-use crate::processes::counts::ExtraCounts;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::report::{Report, Violation, step_goals};
 use crate::support::bit_set::bits;
 use crate::support::names::kept;
@@ -97,7 +96,7 @@ impl<S: System, C> Checks<S, C> {
     }
 
     fn check(&self, seen: &Seen<'_, S>, report: &mut Report) {
-        let views = seen.links.links.extras.hosts.without(seen.views);
+        let views = seen.enabled.hosts.without(seen.views);
         if let Some((name, _)) = self.declared.invariants.iter().find(|(_, holds)| !holds(views)) {
             let all = LiveNodes::new(views, u64::MAX >> (64 - views.len()));
             let text = format!("false for {}", all.describe());
@@ -123,7 +122,7 @@ impl<S: System, C> Checks<S, C> {
     /// Looks at the state of a node that has run, started or stopped.
     #[inline]
     fn observe(&mut self, node: NodeId, seen: &Seen<'_, S>, report: &mut Report) {
-        if seen.links.links.extras.hosts.nodes >> node & 1 == 1 {
+        if seen.enabled.hosts.nodes >> node & 1 == 1 {
             return;
         }
         let members = seen.members();
@@ -215,10 +214,6 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
         }
         tally.sometimes.extend(&self.compared);
         tally
-    }
-
-    fn extra_counts(&self) -> ExtraCounts {
-        self.built_in.as_ref().map_or_else(|| self.own.extra_counts(), |built_in| built_in.extra_counts())
     }
 
     fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {

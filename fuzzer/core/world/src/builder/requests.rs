@@ -19,7 +19,7 @@ pub fn operations_for<R: DeserializeOwned>() -> Vec<Operation> {
     let mut operations = Vec::new();
     for (name, shape) in shapes {
         assert_word(name);
-        operations.push(Operation::new(name, Argument::Below(shape.register())));
+        operations.push(Operation::new(name, Argument::Fields(shape.kept())));
     }
     operations
 }

@@ -41,12 +41,12 @@ impl<S: System> Transition<'_, S> {
 
     /// The peer whose [connection has ended](crate::TargetBuilder::on_disconnect), or was replaced.
     pub fn disconnected(&self) -> Option<NodeId> {
-        self.seen.links.links.extras.last_call.disconnected.filter(|_| !self.stopped)
+        self.seen.enabled.last_call.disconnected.filter(|_| !self.stopped)
     }
 
     /// The node's [time](crate::Context::now). It is zero in a crash, and without `on_timer`.
     pub fn now(&self) -> Duration {
-        self.seen.choice.caller().map_or(Duration::ZERO, |_| self.seen.links.links.extras.last_call.now)
+        self.seen.choice.caller().map_or(Duration::ZERO, |_| self.seen.enabled.last_call.now)
     }
 
     /// The name of the timer that fired.
@@ -86,7 +86,7 @@ impl<S: System, M: Model> Mapping<S> for ClosureMapping<S, M> {
     }
 
     fn crashed_without_effect(&self, seen: &Seen<'_, S>) -> bool {
-        seen.sends.is_empty() && seen.links.links.extras.last.writes == 0
+        seen.sends.is_empty() && seen.enabled.last.writes == 0
     }
 
     fn events(&mut self, seen: &Seen<'_, S>, out: &mut Vec<Event<M::Action>>) {

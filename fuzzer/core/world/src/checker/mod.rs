@@ -10,12 +10,12 @@ use crate::adapter::live_nodes::LiveNodes;
 use crate::adapter::system::{Input, System};
 use crate::liveness::Recovers;
 use crate::liveness::eventually::Eventually;
-use crate::processes::counts::ExtraCounts;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::report::{Report, Violation, Watch};
 use crate::schedule::choice::Choice;
 use crate::state::clients::ClientEvent;
 use crate::state::disk::DiskOperation;
+use crate::state::enabled::Enabled;
 use crate::state::links::Messages;
 use misrule_models::NodeId;
 use misrule_models::predicates::Tracker;
@@ -53,13 +53,14 @@ pub struct Seen<'a, S: System> {
     pub touched: u64,
     /// All waiting messages.
     pub links: Messages<'a, S::Message>,
+    pub(crate) enabled: &'a Enabled,
 }
 
 impl<'a, S: System> Seen<'a, S> {
     /// The nodes that run and belong to the cluster.
     #[inline]
     pub fn members(&self) -> LiveNodes<'a, S::View> {
-        LiveNodes::new(self.views, self.up & !self.links.links.extras.outsiders())
+        LiveNodes::new(self.views, self.up & !self.enabled.outsiders())
     }
 }
 
@@ -117,12 +118,6 @@ pub trait Checker<S: System>: 'static {
     /// The checker's counts over all executions.
     fn tally(&self) -> Tally {
         Tally::default()
-    }
-
-    /// Further counts over all executions. For misrule's other crates; it may change in any release.
-    #[doc(hidden)]
-    fn extra_counts(&self) -> ExtraCounts {
-        ExtraCounts::default()
     }
 
     /// Shows the model's state field by field, for traces.

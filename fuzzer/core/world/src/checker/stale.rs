@@ -18,7 +18,7 @@ impl StaleViews {
     #[inline]
     pub(crate) fn any_after<S: System>(&mut self, seen: &Seen<'_, S>) -> bool {
         if let Some(node) = seen.node.filter(|_| seen.died)
-            && !seen.links.links.extras.last.disk_events.contains(DiskEvents::FILES)
+            && !seen.enabled.last.disk_events.contains(DiskEvents::FILES)
         {
             self.0 |= 1 << node;
         }

@@ -95,7 +95,7 @@ impl<V: Fields> Pending for (&Eventually<V>, LiveNodes<'_, V>) {
 impl<'a, S: System> Recovering<'a, S> {
     pub(crate) fn member_views(&self) -> LiveNodes<'a, S::View> {
         let core = Core(self.core).members(self.views.len() as NodeId);
-        LiveNodes::new(self.views, core & !self.links.links.extras.outsiders())
+        LiveNodes::new(self.views, core & !self.enabled.outsiders())
     }
 }
 

@@ -133,6 +133,7 @@ pub struct Recovering<'a, S: System> {
     pub views: &'a [S::View],
     /// All waiting messages.
     pub links: Messages<'a, S::Message>,
+    pub(crate) enabled: &'a Enabled,
 }
 
 impl<'a, S: System> Recovering<'a, S> {

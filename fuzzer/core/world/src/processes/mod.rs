@@ -1,7 +1,6 @@
 //! What the targets that start processes share with the commands that run them: counts, and ways to look
 //! into servers. Nothing here changes an execution.
 
-pub(crate) mod counts;
 pub mod function_coverage;
 pub mod inspect;
 pub mod programs;

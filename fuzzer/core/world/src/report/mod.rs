@@ -1,9 +1,9 @@
 //! The report of one step.
 
+pub(crate) mod counts;
 pub mod log;
 pub mod machine;
 pub(crate) mod step_goals;
-pub(crate) mod tally;
 
 use crate::schedule::choice::{Choice, MessageId};
 use crate::state::clients::ClientEvent;

@@ -1,7 +1,6 @@
 //! A choice as an event of a scenario.
 
 use super::stages::Subject;
-use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::{Choice, On};
 use crate::schedule::vocabulary::Vocabulary;
 use misrule_models::NodeId;
@@ -24,18 +23,20 @@ impl Chosen {
         let (node, second) = choice.about();
         let index = usize::from(second);
         let plain = Self { subject, name: "", node, peer: None, argument: 0 };
-        Some(match choice.decode() {
-            Decoded::Deliver(id) | Decoded::Drop(id) | Decoded::Duplicate(id) => {
+        Some(match choice {
+            Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
                 let name = vocabulary.kind_name(id.kind).unwrap_or_default();
                 Self { name, node: id.to, peer: Some(id.from), ..plain }
             }
-            Decoded::Timer { .. } => Self { name: vocabulary.timers.get(index)?, ..plain },
-            Decoded::Local { .. } => Self { name: vocabulary.locals.get(index)?, ..plain },
-            Decoded::Request { argument, .. } => {
+            Choice::Timer { .. } => Self { name: vocabulary.timers.get(index)?, ..plain },
+            Choice::Local { .. } => Self { name: vocabulary.locals.get(index)?, ..plain },
+            Choice::Request { argument, .. } => {
                 Self { name: vocabulary.operations.get(index)?.name, argument, ..plain }
             }
-            Decoded::Server(fault) => Self { subject: Subject::Fault(fault.kind, None), ..plain },
-            Decoded::Draw { .. } | Decoded::Abandon { .. } | Decoded::Recover { .. } => return None,
+            _ if let Some(kind) = choice.server_fault() => {
+                Self { subject: Subject::Fault(kind, None), ..plain }
+            }
+            Choice::Draw { .. } | Choice::Abandon { .. } | Choice::Recover { .. } => return None,
             _ => Self { peer: (choice.kind().row().on == On::Link).then_some(second), ..plain },
         })
     }

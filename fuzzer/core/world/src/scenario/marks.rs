@@ -176,8 +176,10 @@ pub fn function(is_called: &dyn Fn(&str) -> bool, node: NodeId) {
 
 /// A failpoint begins to hold a thread.
 pub fn failpoint(failpoint: Failpoint, node: NodeId) {
-    note(Heard { argument: failpoint.value(), ..during(node) }, &|subject| match subject {
-        Subject::Fault(ServerFault::Failpoint, wanted) => is_named(wanted.as_ref(), failpoint.name()),
+    note(during(node), &|subject| match subject {
+        Subject::Fault(ServerFault::Failpoint, wanted) => wanted
+            .as_ref()
+            .is_none_or(|(name, named)| name == failpoint.name() && named.put_into(failpoint) == failpoint),
         _ => false,
     });
 }

@@ -8,7 +8,6 @@ use super::partial::{self, Partial};
 use super::stages::{Event, Stages, Subject};
 use crate::schedule::choice::Choice;
 use crate::schedule::choice::ChoiceKind::Crash;
-use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::vocabulary::Vocabulary;
 use crate::schedule::vocabulary::shape::FieldValue;
 use misrule_models::NodeId;
@@ -23,7 +22,7 @@ pub struct Wanted<'a> {
     pub nodes: u64,
     /// The same for the other end of a message or a link.
     pub peers: u64,
-    /// What a request or a failpoint must have.
+    /// What a request must have.
     pub fields: &'a [FieldValue],
 }
 
@@ -31,11 +30,13 @@ impl Wanted<'_> {
     /// A request or a failpoint, with the values that the event names.
     pub fn with_fields(&self, choice: Choice) -> Choice {
         let put = |value| self.fields.iter().fold(value, |value, field| field.put_into(value));
-        match choice.decode() {
-            Decoded::Request { node, operation, argument, client } => {
+        match (choice, self.subject) {
+            (Choice::Request { node, operation, argument, client }, _) => {
                 Choice::Request { node, operation, argument: put(argument), client }
             }
-            Decoded::Server(fault) => fault.kind.at(fault.node, put(fault.value)),
+            (_, Subject::Fault(_, Some((_, named)))) if let Some(failpoint) = choice.failpoint() => {
+                named.put_into(failpoint).at(choice.about().0)
+            }
             _ => choice,
         }
     }

@@ -10,7 +10,7 @@ use super::stages::{
     Event, Node, Relation, STAGES_MAX, SUBJECTS_MAX, Stage, StageError, Stages, Subject, VARIABLES_MAX,
 };
 use super::words::{Mistake, Word, split};
-use crate::schedule::choice::failpoint::{FUNCTION_BITS, Failpoint};
+use crate::schedule::choice::failpoint::Named;
 use crate::schedule::choice::server_fault::ServerFault;
 use crate::schedule::choice::{ChoiceKind, On};
 use crate::schedule::vocabulary::shape::FieldValue;
@@ -206,7 +206,8 @@ impl<'a> Parser<'a> {
             }
             _ if let Some(fault) = ServerFault::ALL.into_iter().find(|fault| fault.word() == keyword) => {
                 let function = if fault == ServerFault::Failpoint { self.name() } else { None };
-                Subject::Fault(fault, function.map(|word| word.text.to_owned()))
+                let named = function.map(|word| Ok((word.text.to_owned(), self.failpoint_values()?)));
+                Subject::Fault(fault, named.transpose()?)
             }
             _ => self.bare(first)?,
         })
@@ -258,32 +259,45 @@ impl<'a> Parser<'a> {
         known(what, word, &names).map(Some)
     }
 
-    /// The values that the fields of a request or a failpoint must have.
+    /// The next `KEY = VALUE`, if one follows. A key may be named `at` or `to`.
+    fn assignment(&mut self) -> Result<Option<(Word<'a>, Word<'a>)>, Mistake> {
+        let [key, sign, rest @ ..] = self.words.as_slice() else { return Ok(None) };
+        if sign.keyword() != "=" {
+            return Ok(None);
+        }
+        let pair = (*key, *rest.first().ok_or_else(|| (self.text.len(), "expected a value".to_owned()))?);
+        self.words.nth(2);
+        Ok(Some(pair))
+    }
+
+    /// The values that a failpoint must have.
+    fn failpoint_values(&mut self) -> Result<Named, Mistake> {
+        let mut named = Named::default();
+        while let Some((key, value)) = self.assignment()? {
+            let put = named.put(&known("field", key, &Named::KEYS)?, value.text);
+            put.or_else(|it| value.mistake(format!("expected {it}, found `{}`", value.text)))?;
+        }
+        Ok(named)
+    }
+
+    /// The values that the fields of a request must have.
     fn fields(&mut self, subject: &Subject) -> Result<Vec<FieldValue>, Mistake> {
-        let (shape, bits) = match subject {
-            Subject::Choice(ChoiceKind::Request, Some(name)) | Subject::Answer(Some(name)) => {
-                let operation = self.names.vocabulary.operations.iter().find(|it| it.name == name);
-                (operation.and_then(|operation| operation.argument.shape()), 0)
-            }
-            Subject::Fault(ServerFault::Failpoint, Some(_)) => (Some(&Failpoint::shape()), FUNCTION_BITS),
-            _ => return Ok(Vec::new()),
+        let (Subject::Choice(ChoiceKind::Request, Some(name)) | Subject::Answer(Some(name))) = subject else {
+            return Ok(Vec::new());
         };
+        let operation = self.names.vocabulary.operations.iter().find(|it| it.name == name);
+        let shape = operation.and_then(|operation| operation.argument.shape());
         let mut fields = Vec::new();
-        // A field may be named `at` or `to`.
-        while let [word, sign, rest @ ..] = self.words.as_slice()
-            && sign.keyword() == "="
-        {
+        while let Some((key, value)) = self.assignment()? {
             let Some(shape) = shape.filter(|shape| !shape.field_names().is_empty()) else {
-                return word.mistake("this operation has no named fields");
+                return key.mistake("this operation has no named fields");
             };
-            let field = known("field", *word, &shape.field_names())?;
-            let value = rest.first().ok_or_else(|| (self.text.len(), "expected a value".to_owned()))?;
+            let field = known("field", key, &shape.field_names())?;
             let parsed = shape.parse_field(&field, value.text).expect("the field is known");
             fields
                 .push(parsed.or_else(|it| value.mistake(format!("expected {it}, found `{}`", value.text)))?);
-            self.words.nth(2);
         }
-        Ok(fields.into_iter().map(|field| field.above(bits)).collect())
+        Ok(fields)
     }
 
     /// The event's node, and the other end of its message or link.

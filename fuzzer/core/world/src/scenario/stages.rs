@@ -1,6 +1,7 @@
 //! The stages of a scenario, as the parser leaves them.
 
 use crate::schedule::choice::ChoiceKind;
+use crate::schedule::choice::failpoint::Named;
 use crate::schedule::choice::server_fault::ServerFault;
 use crate::schedule::vocabulary::shape::FieldValue;
 use misrule_models::NodeId;
@@ -35,8 +36,9 @@ pub enum Subject {
     Choice(ChoiceKind, Option<String>),
     /// The node crashes between two disk operations of a call.
     CrashPoint,
-    /// A fault of a server. A failpoint has the name of its function, and counts when it holds a thread.
-    Fault(ServerFault, Option<String>),
+    /// A fault of a server. A failpoint has the name of its function and the values that it must have, and
+    /// counts when it holds a thread.
+    Fault(ServerFault, Option<(String, Named)>),
     /// The node sends a message, which may get lost.
     Send(Option<String>),
     /// A client gets a result of an operation from the node.

@@ -3,7 +3,6 @@
 use super::stages::{contains, fits};
 use super::{Behavior, Chosen, Course, Matcher, Names, Scenario, StageError, Stages, Subject, marks};
 use crate::schedule::choice::failpoint::{Failpoint, FunctionId, Then};
-use crate::schedule::choice::server_fault::ServerFault;
 use crate::schedule::vocabulary::shape::Shape;
 use crate::{Argument, Choice, ChoiceKind, Operation, Rng, Vocabulary};
 use std::sync::Arc;
@@ -13,7 +12,7 @@ const NODES: u8 = 3;
 
 fn vocabulary() -> Vocabulary {
     let fields = [("to", Shape::numbers(&[0, 1, -1])), ("key", Shape::one_of(["a", "b"]))];
-    let trim = Argument::Below(Shape::record(fields).unwrap().register());
+    let trim = Argument::Fields(Shape::record(fields).unwrap().kept());
     Vocabulary {
         nodes: NODES,
         kinds: vec!["Vote", "Append"],
@@ -130,10 +129,9 @@ fn a_stage_means_the_same_however_it_was_typed() {
         (stages.subjects, nodes)
     };
     let clean = events("goal \"log is full\" at a and term >= 2 at a");
-    for text in [
-        "  GOAL 'log is full' AT A And term>=2 at a\t",
-        "\u{feff}“log is full”\u{a0}at a\r\n and term >=2 at a",
-    ] {
+    for text in
+        ["  GOAL 'log is full' AT A And term>=2 at a\t", "“log is full”\u{a0}at a\r\n and term >=2 at a"]
+    {
         assert_eq!(events(text), clean, "{text}");
     }
 }
@@ -280,11 +278,11 @@ fn a_request_matches_if_it_has_the_fields() {
 
 #[test]
 fn a_failpoint_gets_the_fields_of_its_stage_and_keeps_the_others() {
-    let mut matcher = matcher(&["failpoint flush hold=2000ms then=continue"]);
+    let mut matcher = matcher(&["failpoint flush hold=50ms then=continue"]);
     let drawn =
         Failpoint { function: FunctionId::register("flush").unwrap(), call: 8, hold: 20, then: Then::Kill };
-    let meant = Failpoint { hold: 2_000, then: Then::Continue, ..drawn };
-    let choice = |failpoint: Failpoint| ServerFault::Failpoint.at(1, failpoint.value());
+    let meant = Failpoint { hold: 50, then: Then::Continue, ..drawn };
+    let choice = |failpoint: Failpoint| failpoint.at(1);
     assert_eq!(matcher.wanted().next().unwrap().with_fields(choice(drawn)), choice(meant));
     assert_eq!([drawn, meant].map(|it| step(&mut matcher, || marks::failpoint(it, 1))), [0, 1]);
 }

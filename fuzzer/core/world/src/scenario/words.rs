@@ -1,6 +1,6 @@
 //! Splits the text of a stage into words.
 
-use crate::support::spelling::{is_invisible, plain};
+use crate::support::spelling::plain;
 
 /// The signs of which a relation consists.
 const SIGNS: [char; 4] = ['=', '!', '<', '>'];
@@ -31,9 +31,8 @@ impl Word<'_> {
 }
 
 pub(super) fn split(text: &str) -> Result<Vec<Word<'_>>, Mistake> {
-    let is_gap = |sign: char| sign.is_whitespace() || is_invisible(sign);
     let mut words = Vec::new();
-    let mut rest = text.trim_start_matches(is_gap);
+    let mut rest = text.trim_start();
     while let Some(first) = rest.chars().next() {
         let offset = text.len() - rest.len();
         let quote = QUOTES.iter().find(|(opening, _)| *opening == first);
@@ -41,11 +40,11 @@ pub(super) fn split(text: &str) -> Result<Vec<Word<'_>>, Mistake> {
             let inside = rest[first.len_utf8()..].split_once(*closing);
             inside.ok_or_else(|| (offset, format!("this quote lacks its closing {closing}")))?
         } else {
-            let ends = |sign: char| is_gap(sign) || SIGNS.contains(&sign) != SIGNS.contains(&first);
+            let ends = |sign: char| sign.is_whitespace() || SIGNS.contains(&sign) != SIGNS.contains(&first);
             rest.split_at(rest.find(ends).unwrap_or(rest.len()))
         };
         words.push(Word { text: word, offset, is_quoted: quote.is_some() });
-        rest = after.trim_start_matches(is_gap);
+        rest = after.trim_start();
     }
     Ok(words)
 }

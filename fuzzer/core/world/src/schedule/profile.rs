@@ -81,31 +81,10 @@ impl FaultKind {
 
 /// The weight of each kind of fault, on the same scale as the weights of other choices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(from = "StoredWeights", into = "StoredWeights")]
 pub struct FaultWeights([u16; FaultKind::COUNT + ServerFault::ALL.len()]);
 
 /// The entry of a server's fault that the profile does not name.
 const UNNAMED: u16 = u16::MAX;
-
-/// The serialized form of weights. It ends before the faults of servers unless it names one, as it did in
-/// earlier releases.
-#[derive(Serialize, Deserialize)]
-struct StoredWeights(Vec<u16>);
-
-impl From<FaultWeights> for StoredWeights {
-    fn from(FaultWeights(weights): FaultWeights) -> Self {
-        let unnamed = weights.iter().rev().take_while(|weight| **weight == UNNAMED).count();
-        Self(weights[..weights.len() - unnamed].into())
-    }
-}
-
-impl From<StoredWeights> for FaultWeights {
-    fn from(StoredWeights(stored): StoredWeights) -> Self {
-        let mut weights = Self::default();
-        weights.0.iter_mut().zip(stored).for_each(|(weight, stored)| *weight = stored);
-        weights
-    }
-}
 
 /// The base weight of slow links in a swarm. Their default of 0 could not be scaled.
 const SLOW_IN_SWARM: u16 = 1_000;
@@ -126,10 +105,11 @@ impl FaultWeights {
         faults.filter(|fault| fault.choice() == Some(kind)).map(|fault| self.of(fault)).sum()
     }
 
-    /// Whether choices of that kind are drawn. Only faults with a weight of 0 are not.
+    /// Whether choices of that kind are drawn. Only faults with a weight of 0 are not. The faults of servers
+    /// have a weight each, so ask [`draws_choice`](Self::draws_choice) about those.
     #[inline]
     pub fn draws(&self, kind: ChoiceKind) -> bool {
-        !kind.is_fault() || self.of_choice(kind) > 0
+        !kind.is_fault() || kind == ChoiceKind::Server || self.of_choice(kind) > 0
     }
 
     /// These weights with the weight of one kind replaced. It is capped at [`FaultWeights::MAX`].
@@ -151,8 +131,8 @@ impl FaultWeights {
     #[doc(hidden)]
     pub fn draws_choice(&self, choice: Choice) -> bool {
         match choice.server_fault() {
-            Some(fault) => {
-                self.of_server_fault(fault.kind) > 0 && fault.parts().all(|part| self.draws_choice(part))
+            Some(kind) => {
+                self.of_server_fault(kind) > 0 && choice.parts().all(|part| self.draws_choice(part))
             }
             None => self.draws(choice.kind()),
         }
@@ -250,6 +230,11 @@ impl FaultProfile {
     #[doc(hidden)]
     pub fn draws_choice(self, choice: Choice) -> bool {
         self == Self::Swarm || self.weights(&mut Rng::new(0)).draws_choice(choice)
+    }
+
+    /// The same for a kind of fault of servers.
+    pub fn draws_server_fault(self, kind: ServerFault) -> bool {
+        self == Self::Swarm || self.weights(&mut Rng::new(0)).of_server_fault(kind) > 0
     }
 
     /// The weights for one execution. Only a swarm draws from `rng`.

@@ -1,9 +1,8 @@
 //! The trait through which the engine steps a target. It hides the target's types.
 
 use crate::liveness::{Direction, Duty, Recovery, Standing};
-use crate::processes::counts::{ExtraCounts, handover};
 use crate::processes::inspect::Inspector;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::report::{Report, Violation, Watch};
 use crate::schedule::choice::{Choice, ChoiceKind};
 use crate::schedule::vocabulary::Vocabulary;
@@ -139,12 +138,6 @@ pub trait Run {
     /// The target's names and counts.
     fn about(&self) -> About<'_>;
 
-    /// The checker's further counts. For misrule's other crates; it may change in any release.
-    #[doc(hidden)]
-    fn extra_counts(&self) -> ExtraCounts {
-        handover::during(|| drop(self.about()))
-    }
-
     /// The target's names. Unlike [`about`](Self::about), it gathers no counts.
     fn vocabulary(&self) -> &Vocabulary {
         self.about().vocabulary
@@ -250,10 +243,6 @@ macro_rules! forward_run {
 
         fn about(&self) -> $crate::About<'_> {
             self.$field.about()
-        }
-
-        fn extra_counts(&self) -> $crate::ExtraCounts {
-            self.$field.extra_counts()
         }
 
         fn inspector(&self) -> Option<Box<dyn $crate::inspect::Inspector + '_>> {

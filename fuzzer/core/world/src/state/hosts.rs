@@ -1,7 +1,6 @@
 //! The nodes of a world that the system under test only depends on, such as an object store.
 
 use crate::schedule::choice::Choice;
-use crate::schedule::choice::decoded::Decoded;
 use crate::state::servers::roles::NodeFault;
 use misrule_models::NodeId;
 
@@ -38,19 +37,19 @@ impl Hosts {
     pub(crate) fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {
         // A schedule may name any node.
         let bit = |node: NodeId| 1_u64.unbounded_shl(node.into());
-        let (fault, nodes) = match choice.decode() {
-            Decoded::Request { node, .. } | Decoded::Retry { node, .. } => {
+        let (fault, nodes) = match choice {
+            Choice::Request { node, .. } | Choice::Retry { node, .. } => {
                 return (self.nodes & bit(node) != 0).then_some("a host takes no requests");
             }
-            Decoded::Draw { node, name, .. } => {
+            Choice::Draw { node, name, .. } => {
                 return (self.owners_of(name)? & bit(node) == 0)
                     .then_some("the node does not have the fault");
             }
-            Decoded::Cut { from, to } | Decoded::Clog { from, to } => {
+            Choice::Cut { from, to } | Choice::Clog { from, to } => {
                 (NodeFault::Partition, bit(from) | bit(to))
             }
-            Decoded::Crash { node, .. } | Decoded::CrashAt { node, .. } => (NodeFault::Crash, bit(node)),
-            Decoded::Disk { node, .. } => (NodeFault::Disk, bit(node)),
+            Choice::Crash { node, .. } | Choice::CrashAt { node, .. } => (NodeFault::Crash, bit(node)),
+            Choice::Disk { node, .. } => (NodeFault::Disk, bit(node)),
             _ => return None,
         };
         (self.spared_from(fault) & nodes != 0).then_some("the host does not have the fault")

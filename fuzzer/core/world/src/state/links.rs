@@ -1,7 +1,6 @@
 //! The queues of messages between nodes.
 
 use crate::schedule::choice::MessageId;
-use crate::state::extras::Extras;
 use crate::support::slab::Slab;
 use misrule_models::NodeId;
 use std::collections::VecDeque;
@@ -80,27 +79,18 @@ pub struct Links {
     changed: Vec<u64>,
     /// Bit set of receivers whose entry in `changed` is not 0. Most steps have at most one to clear.
     receivers: u64,
-    pub(crate) extras: Extras,
 }
-crate::clone_in_place!(Links { nodes, all, step, changed, receivers, extras });
+crate::clone_in_place!(Links { nodes, all, step, changed, receivers });
 
 impl Links {
     pub(crate) fn new(nodes: NodeId, kinds: usize) -> Self {
         let link = Link { counts: vec![[0; 2]; kinds + 1], ..Link::default() };
         let all = vec![link; usize::from(nodes) * usize::from(nodes)];
-        Self {
-            nodes,
-            all,
-            step: 0,
-            changed: vec![0; usize::from(nodes)],
-            receivers: 0,
-            extras: Extras::new(),
-        }
+        Self { nodes, all, step: 0, changed: vec![0; usize::from(nodes)], receivers: 0 }
     }
 
     pub(crate) fn clear(&mut self) {
         self.step = 0;
-        self.extras.clear();
         for link in &mut self.all {
             link.waiting.clear();
             link.counts.fill([0; 2]);

@@ -6,7 +6,6 @@ pub(crate) mod clients;
 pub(crate) mod clock;
 pub(crate) mod disk;
 pub(crate) mod enabled;
-pub(crate) mod extras;
 pub(crate) mod hosts;
 pub(crate) mod last_step;
 pub(crate) mod links;

@@ -1,17 +1,7 @@
-//! Words as people type and paste them: in upper case, with spaces, with the dashes of a word processor.
+//! Words as people type them: in upper case, and with spaces.
 
-/// The ways to write the arrow of a link.
-pub(crate) const ARROWS: [&str; 9] =
-    ["->", "→", "⟶", "➔", "\u{2010}>", "\u{2011}>", "\u{2013}>", "\u{2014}>", "\u{2212}>"];
-
-/// Whether a character takes no room: zero-width spaces and joiners, direction marks, soft hyphens, byte
-/// order marks.
-pub(crate) fn is_invisible(c: char) -> bool {
-    matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}' | '\u{feff}')
-}
-
-/// The plain form of a word: lower case, ASCII dashes, nothing invisible, and no white space at its ends or
-/// around a sign such as `=`. White space between two letters or digits stays, so `1 2` never becomes `12`.
+/// The plain form of a word: lower case, and no white space at its ends or around a sign such as `=`. White
+/// space between two letters or digits stays, so `1 2` never becomes `12`.
 pub(crate) fn plain(text: &str) -> String {
     const SIGNS: [char; 6] = ['=', '+', ',', '%', '[', ']'];
     let mut out = String::with_capacity(text.len());
@@ -19,10 +9,7 @@ pub(crate) fn plain(text: &str) -> String {
         if !out.is_empty() && !out.ends_with(SIGNS) && !word.starts_with(SIGNS) {
             out.push(' ');
         }
-        out.extend(word.chars().filter(|c| !is_invisible(*c)).map(|c| match c {
-            '\u{2010}'..='\u{2015}' | '\u{2212}' => '-',
-            c => c.to_ascii_lowercase(),
-        }));
+        out.push_str(&word.to_ascii_lowercase());
     }
     out
 }
@@ -46,8 +33,7 @@ mod tests {
     fn plain_forms() {
         for (typed, clean) in [
             (" FIFO + Loss ", "fifo+loss"),
-            ("clock\u{a0}= within\u{2011}10 %", "clock=within-10%"),
-            ("sync\u{200b}\u{2013}fails", "sync-fails"),
+            ("clock\u{a0}= within-10 %", "clock=within-10%"),
             ("capacity=1 2", "capacity=1 2"),
         ] {
             assert_eq!(plain(typed), clean);

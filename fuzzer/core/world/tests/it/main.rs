@@ -8,4 +8,3 @@ mod dropped_nodes;
 mod links;
 mod log_allocation;
 mod numbering;
-mod wrapped;

@@ -142,10 +142,8 @@ pub(super) fn read(
     };
     let choices = file.schedule.choices.iter().map(|choice| with_client(*choice, own)).collect();
     let mut script = Script::new(choices, own, &written);
-    let drawn = ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>();
     let mut used = BTreeSet::new();
-    script.retain(|choice| drawn.contains(&choice.kind()) && is_valid_request(*choice, own, &mut used));
-    script.retain(|choice| choice.server_fault().is_none() || faults.draws_choice(*choice));
+    script.retain(|choice| faults.draws_choice(*choice) && is_valid_request(*choice, own, &mut used));
     // The steps after one that was left out differ for that reason, and not because the code has changed.
     let same = script.choices().iter().zip(&file.schedule.choices).take_while(|(one, other)| one == other);
     let mut digests = file::digests(&file);

@@ -136,8 +136,8 @@ fn parse_as_known(
 ) -> Result<Stages, StageError> {
     let tally = run.about().tally;
     let is_modelled = target.has_model() && target.is_modelled(&setup.settings);
-    let of_model = tally.without_spec().transitions;
-    let of_spec = tally.of_spec().map_or_default(|counts| counts.actions);
+    let of_model = tally.transitions;
+    let of_spec = tally.spec.map_or_default(|counts| counts.actions);
     let has_lens = resolve::usable(target, &setup.settings).into_iter().any(is_of_predicates);
     let predicates = if has_lens { target.predicates_with(setup) } else { Vec::new() };
     let vocabulary = run.vocabulary();
@@ -181,7 +181,7 @@ fn obstacle(subject: &Subject, target: &Target, setup: &Setup, faults: FaultProf
             (contract.allows(ChoiceKind::Crash), weights.any(|it| it.draws(ChoiceKind::Crash)))
         }
         Subject::Fault(kind, _) => {
-            (contract.allows_server_fault(kind), weights.any(|it| it.draws_choice(kind.at(0, 0))))
+            (contract.allows_server_fault(kind), weights.any(|it| it.of_server_fault(kind) > 0))
         }
         _ => return None,
     };
@@ -200,8 +200,7 @@ fn is_of_predicates(lens: &str) -> bool {
 pub(crate) fn add_lenses(target: &Target, setup: &Setup, scenario: &Scenario, lenses: &mut Vec<String>) {
     let usable = resolve::usable(target, &setup.settings);
     let at_model = || usable.iter().copied().filter(|lens| model_lens_name(lens).is_some());
-    let spec_actions =
-        target.open(setup).ok().and_then(|run| run.about().tally.of_spec()).map(|it| it.actions);
+    let spec_actions = target.open(setup).ok().and_then(|run| run.about().tally.spec).map(|it| it.actions);
     let is_of_spec =
         |name: &str| spec_actions.iter().flatten().any(|(own, _)| name.split('*').next() == Some(own));
     let has = |wanted: &dyn Fn(&Subject) -> bool| scenario.subjects().iter().any(wanted);

@@ -114,7 +114,7 @@ impl SteadyExecution {
         failure.iter().try_for_each(|violation| spec::evaluated(plan.spec(), violation))?;
         let failure = failure
             .map(|violation| Failure::as_captured(violation, choices, logger.trace_recorder.capture(&*run)));
-        let traffic = run.extra_counts().traffic;
+        let traffic = run.about().tally.traffic;
         // Nodes may take long to start.
         let has_begun = traffic.requests.iter().any(|requests| requests.asked > 0);
         let end = match execution.recovery.map(|it| it.end) {

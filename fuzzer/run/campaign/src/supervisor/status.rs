@@ -39,7 +39,7 @@ impl Activity {
         let summary = &summary;
         let unreached = Unreached::of(campaign.target, &campaign.setup.settings, &summary.tally);
         self.problems = problems::missed(summary, campaign.options.faults, &unreached);
-        let servers = campaign.target.is_of_servers().then_some(&summary.extra.servers);
+        let servers = campaign.target.is_of_servers().then_some(&summary.tally.servers);
         self.problems.extend(inconclusive::warning(summary, servers));
         self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
         self.guiding = crate::lenses::guiding(summary);

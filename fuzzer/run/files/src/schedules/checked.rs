@@ -45,14 +45,14 @@ impl Loaded<'_> {
 
     /// A warning if a checker has given up in a replay, and left the rest of it unchecked.
     pub fn undecided(&self) -> Option<String> {
-        let tally = self.run.about().tally.without_spec();
+        let tally = self.run.about().tally;
         let (name, _) = tally.undecided.into_iter().find(|(_, executions)| *executions > 0)?;
         Some(format!("the checker `{name}` could not decide"))
     }
 
     /// Why the specification has stopped following executions, and how often.
     fn out_of_bounds(&self) -> Vec<(&'static str, u64)> {
-        let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.of_spec());
+        let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.spec);
         counts.map_or_default(|counts| counts.out_of_bounds)
     }
 
@@ -122,7 +122,7 @@ impl Loaded<'_> {
     fn why_inconclusive(&self, replay: &Replay) -> Option<String> {
         if let Some(why) = replay.inconclusive() {
             // The counts include earlier replays, which may have had other reasons.
-            let mut doubts = self.run.extra_counts().servers.doubts;
+            let mut doubts = self.run.about().tally.servers.doubts;
             let only = doubts.pop_first().filter(|_| doubts.is_empty() && !replay.ended_early);
             return Some(only.map_or(why, |(doubt, _)| format!("inconclusive: {doubt}")));
         }

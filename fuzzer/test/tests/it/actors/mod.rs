@@ -9,8 +9,8 @@ mod membership;
 mod replicas;
 mod timers;
 
-use misrule::world::text;
 use misrule::{Campaign, CampaignFailure, Report, Target, Watch};
+use misrule_world::text;
 
 fn campaign(target: Target) -> Campaign {
     Campaign::new(target.steps_max(200)).seed(1).steps(10_000)

@@ -131,7 +131,7 @@ fn a_wrong_field_is_an_error_at_its_column() {
     ] {
         let text =
             format!("misrule schedule 5\ntarget t 0\ncontract fifo\nseed 1\nrequest 1 Write {fields}\n");
-        let error = misrule::world::text::parse(&text, run.vocabulary()).unwrap_err();
+        let error = misrule_world::text::parse(&text, run.vocabulary()).unwrap_err();
         assert_eq!((error.line, error.column, &*error.expected), (5, column, expected));
     }
 }

@@ -12,7 +12,7 @@ use backoff::Backoff;
 use misrule_engine::ChoiceGenerator;
 use misrule_engine::sampler::workload::{is_read, offered, request, tuned_request};
 use misrule_engine::sampler::{Chance, CompoundAction, Connections, Sampler, Tuning, one_of, small};
-use misrule_world::{Choice, ChoiceKind, Decoded, Enabled, NodeId, Rng, Standstill, Timing};
+use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng, Standstill, Timing};
 
 /// The step limit of a phase. Some protocols never stop sending.
 const PHASE_STEPS: u32 = 400;
@@ -352,7 +352,7 @@ impl Phases {
         let draw = self.overtaking(choice, timing, rng).or_else(|| self.racing(choice, timing, enabled, rng));
         self.script.extend(draw.map(|_| choice));
         // Which calls a thread makes may depend on what others have done before it.
-        if let Some(Decoded::Draw { node, name: Timing::HOLD, .. }) = draw.map(Choice::decode)
+        if let Some(Choice::Draw { node, name: Timing::HOLD, .. }) = draw
             && rng.chance(1, 2)
         {
             self.script.push(order(node, enabled, rng));

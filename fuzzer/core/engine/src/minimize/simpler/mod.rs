@@ -2,7 +2,7 @@
 
 use super::item::Item;
 use misrule_world::{
-    Argument, Choice, Decoded, DrawName, Enabled, Keep, KeepShape, Keyed, MessageId, NO_CLIENT, bits,
+    Argument, Choice, DrawName, Enabled, Keep, KeepShape, Keyed, MessageId, NO_CLIENT, bits,
 };
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ pub(super) fn is_simpler(candidate: &[Item], best: &[Item]) -> bool {
         items.iter().map(|item| cost(item.choice))
     }
     fn failpoints(items: &[Item]) -> usize {
-        items.iter().filter_map(|item| item.choice.server_fault()?.failpoint()).count()
+        items.iter().filter_map(|item| item.choice.failpoint()).count()
     }
     let order = candidate.len().cmp(&best.len()).then_with(|| failpoints(candidate).cmp(&failpoints(best)));
     order.then_with(|| costs(candidate).cmp(costs(best))).is_lt()
@@ -23,21 +23,21 @@ pub(super) fn is_simpler(candidate: &[Item], best: &[Item]) -> bool {
 /// How hard a choice is to read: first a rank for its kind, then its numbers, the most important first.
 /// Different kinds may share a rank, because no simpler form replaces one of them by another.
 fn cost(choice: Choice) -> (u8, [u32; 3]) {
-    match choice.decode() {
-        Decoded::Deliver(id) => (0, [id.count(), 0, 0]),
-        Decoded::Drop(id) | Decoded::Duplicate(id) => (1, [id.count(), 0, 0]),
+    match choice {
+        Choice::Deliver(id) => (0, [id.count(), 0, 0]),
+        Choice::Drop(id) | Choice::Duplicate(id) => (1, [id.count(), 0, 0]),
         // A keyed argument has the key in its high bits, so the key counts before the values.
-        Decoded::Request { argument, client, .. } => (0, [u32::from(client), argument, 0]),
-        Decoded::Retry { client, .. } | Decoded::Abandon { client } => (0, [u32::from(client), 0, 0]),
-        Decoded::Crash { keep, .. } => (0, keep_cost(keep, 0)),
-        Decoded::CrashAt { keep, at, .. } => (1, keep_cost(keep, at)),
-        Decoded::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
-        Decoded::Server(fault) => (0, [fault.value, 0, 0]),
-        Decoded::Draw { value, .. } => (0, [value, 0, 0]),
-        Decoded::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
+        Choice::Request { argument, client, .. } => (0, [u32::from(client), argument, 0]),
+        Choice::Retry { client, .. } | Choice::Abandon { client } => (0, [u32::from(client), 0, 0]),
+        Choice::Crash { keep, .. } => (0, keep_cost(keep, 0)),
+        Choice::CrashAt { keep, at, .. } => (1, keep_cost(keep, at)),
+        Choice::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
+        Choice::Failpoint { then, hold, call, .. } => (0, [then as u32, hold, call.into()]),
+        Choice::Draw { value, .. } => (0, [value, 0, 0]),
+        Choice::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
         // A stall is more informative if more nodes took part in the recovery.
-        Decoded::Recover { core } => (0, [core.count_zeros(), 0, 0]),
-        _ => (0, [0; 3]),
+        Choice::Recover { core } => (0, [core.count_zeros(), 0, 0]),
+        _ => (0, [choice.fault_value().map_or(0, i32::unsigned_abs), 0, 0]),
     }
 }
 
@@ -60,42 +60,41 @@ pub(super) type Operations = [(u16, Argument)];
 /// Simpler forms of the choice at `at`, simplest first; none when it is simple already.
 pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec<Choice> {
     let choice = items[at].choice;
-    match choice.decode() {
-        Decoded::Request { node, operation, argument, client } => {
+    match choice {
+        Choice::Request { node, operation, argument, client } => {
             let with = |argument, client| Choice::Request { node, operation, argument, client };
             let arguments = simpler_arguments(items, operation, argument, operations);
             // If the first client waits, the repair puts the first free one in its place.
             let first = (client != NO_CLIENT && client > 0).then(|| with(argument, 0));
             arguments.into_iter().map(|argument| with(argument, client)).chain(first).collect()
         }
-        Decoded::Crash { node, keep } => {
+        Choice::Crash { node, keep } => {
             simpler_keeps(keep).into_iter().map(|keep| Choice::Crash { node, keep }).collect()
         }
-        Decoded::CrashAt { node, at, keep } => {
+        Choice::CrashAt { node, at, keep } => {
             // A crash between two calls is easier to follow than one inside a call.
             let now = [Keep::NONE, keep].map(|keep| Choice::Crash { node, keep });
             let keeps = simpler_keeps(keep).into_iter().map(|keep| Choice::CrashAt { node, at, keep });
             let earlier = [0, at / 2, at.saturating_sub(1)].into_iter().filter(|earlier| *earlier < at);
             now.into_iter().chain(keeps).chain(earlier.map(|at| Choice::CrashAt { node, at, keep })).collect()
         }
-        Decoded::Disk { node, outcome, at } if at > 1 => vec![Choice::Disk { node, outcome, at: 1 }],
-        Decoded::Server(fault) => fault.simpler(),
-        Decoded::Draw { node, name, value } if value > 0 => vec![Choice::Draw { node, name, value: 0 }],
-        Decoded::Jump { node, ticks } => smaller_numbers(ticks.unsigned_abs().into())
+        Choice::Disk { node, outcome, at } if at > 1 => vec![Choice::Disk { node, outcome, at: 1 }],
+        Choice::Draw { node, name, value } if value > 0 => vec![Choice::Draw { node, name, value: 0 }],
+        Choice::Jump { node, ticks } => smaller_numbers(ticks.unsigned_abs().into())
             .skip(1)
             .map(|by| Choice::Jump { node, ticks: (by as u32).cast_signed() * ticks.signum() })
             .collect(),
-        Decoded::Drop(id) | Decoded::Duplicate(id) => vec![Choice::Deliver(id)],
-        Decoded::Deliver(id) if overtakes(&items[..at], id) => {
+        Choice::Drop(id) | Choice::Duplicate(id) => vec![Choice::Deliver(id)],
+        Choice::Deliver(id) if overtakes(&items[..at], id) => {
             vec![Choice::Deliver(MessageId::new(id.from, id.to, id.kind, FIRST))]
         }
-        _ => Vec::new(),
+        _ => choice.simpler_faults(),
     }
 }
 
 /// A draw that preempts threads, without each of its preemptions in turn.
 pub(super) fn fewer_preemptions(choice: Choice, enabled: &Enabled) -> Vec<Choice> {
-    let Decoded::Draw { node, name, value } = choice.decode() else { return Vec::new() };
+    let Choice::Draw { node, name, value } = choice else { return Vec::new() };
     let on = bits(value % (1 << DrawName::PREEMPTIONS));
     let on = on.filter(|_| enabled.preempting_draw() == Some(name));
     on.map(|bit| Choice::Draw { node, name, value: value ^ 1 << bit }).collect()

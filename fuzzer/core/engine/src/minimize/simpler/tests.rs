@@ -60,6 +60,7 @@ fn random(kind: ChoiceKind, rng: &mut Rng) -> Choice {
         ChoiceKind::Retry => Choice::Retry { node, client: small },
         ChoiceKind::Abandon => Choice::Abandon { client: small },
         ChoiceKind::Recover => Choice::Recover { core: 1 + rng.below(7) },
+        _ => unreachable!("the test draws no {kind:?}"),
     }
 }
 

@@ -34,15 +34,15 @@ const STATES: usize = 1 << 14;
 /// The actions, each with the weight that the profile must give it. `None` leaves the system alone.
 const ACTIONS: [Option<(ChoiceKind, FaultKind)>; 10] = [
     None,
-    Some((ChoiceKind::Drop, FaultKind::Drop)),
-    Some((ChoiceKind::Duplicate, FaultKind::Duplicate)),
-    Some((ChoiceKind::Disk, FaultKind::Disk)),
-    Some((ChoiceKind::Crash, FaultKind::Crash)),
-    Some((ChoiceKind::Restart, FaultKind::Restart)),
+    Some((ChoiceKind::Drop, FaultKind::One(ChoiceKind::Drop))),
+    Some((ChoiceKind::Duplicate, FaultKind::One(ChoiceKind::Duplicate))),
+    Some((ChoiceKind::Disk, FaultKind::One(ChoiceKind::Disk))),
+    Some((ChoiceKind::Crash, FaultKind::One(ChoiceKind::Crash))),
+    Some((ChoiceKind::Restart, FaultKind::One(ChoiceKind::Restart))),
     Some((ChoiceKind::Cut, FaultKind::Isolate)),
-    Some((ChoiceKind::Heal, FaultKind::Heal)),
+    Some((ChoiceKind::Heal, FaultKind::One(ChoiceKind::Heal))),
     Some((ChoiceKind::Clog, FaultKind::Swizzle)),
-    Some((ChoiceKind::Unclog, FaultKind::Unclog)),
+    Some((ChoiceKind::Unclog, FaultKind::One(ChoiceKind::Unclog))),
 ];
 
 /// Actions 1 to this one last until the next decision.

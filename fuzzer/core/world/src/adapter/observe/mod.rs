@@ -4,13 +4,12 @@
 //! [`System::message_datum`](crate::System::message_datum) and
 //! [`System::view_datum`](crate::System::view_datum), and its nodes may emit [`event`]s.
 
-mod counts;
 mod datum;
 pub(crate) mod events;
 #[cfg(test)]
 mod tests;
 
-pub use counts::SpecCounts;
+pub use crate::report::counts::SpecCounts;
 pub(crate) use datum::split_struct;
 pub use datum::{Datum, Name};
 pub use events::{Event, event, is_followed, lose_track, malformed};

@@ -1,5 +1,5 @@
-use super::{Datum, SpecCounts};
-use crate::{Fields, Rng, Tally};
+use super::Datum;
+use crate::{Fields, Rng};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
@@ -140,25 +140,4 @@ fn a_message_is_always_a_record_with_tag_and_ends() {
     let bytes =
         [("args", Datum::parse("[[9, 8]]")), ("tag", "Kind".into()), ("from", 1.into()), ("to", 3.into())];
     assert_eq!(Datum::debug(&[9_u8, 8]).into_message("Kind", 0, 2), Datum::record(bytes));
-}
-
-#[test]
-fn counts_travel_in_a_tally_beside_those_of_a_model() {
-    let own =
-        Tally { transitions: vec![("Vote", 2)], undecided: vec![("linearizable", 1)], ..Tally::default() };
-    assert_eq!(own.of_spec(), None);
-    let counts = SpecCounts {
-        executions: 3,
-        steps: 40,
-        refused: 1,
-        work: 900,
-        actions: vec![("Vote", 5), ("Abort", 0)],
-        deviations: vec![("network", 6)],
-        out_of_bounds: vec![("too many candidates", 1)],
-    };
-    let mut both = own.clone();
-    both.add_spec(&counts);
-    both.add_spec(&counts);
-    assert_eq!(both.without_spec(), own);
-    assert_eq!(both.of_spec().map(|twice| twice.since(&counts)), Some(counts));
 }

@@ -1,7 +1,7 @@
 //! The part of a follower that depends on neither the system nor the model, and so is compiled once.
 
 use crate::checker::stale::StaleViews;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::report::{Report, Violation, step_goals};
 use misrule_models::{NodeId, Outcomes};
 use std::fmt::Debug;

@@ -7,7 +7,7 @@ use crate::adapter::system::System;
 use crate::checker::predicates::PredicateCoverage;
 use crate::checker::{Checker, Seen};
 use crate::report::Report;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::scenario::marks;
 use crate::schedule::choice::Choice;
 use misrule_models::predicates::{PredicateName, StepFacts, Tracker};

@@ -5,7 +5,7 @@ use super::linearizable::Forked;
 use crate::adapter::system::System;
 use crate::checker::{Checker, Seen};
 use crate::report::Report;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::schedule::choice::Choice;
 use crate::state::clients::ClientEvent;
 use misrule_history::Specification;

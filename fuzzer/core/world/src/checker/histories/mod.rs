@@ -115,7 +115,9 @@ fn describe(
     out.key = None;
     match known.map_or(Argument::None, |known| known.argument) {
         Argument::None => out.argument = Value::Nil,
-        Argument::Fresh | Argument::Below(_) => out.argument = Value::Integer(i64::from(argument)),
+        Argument::Fresh | Argument::Below(_) | Argument::Fields(_) => {
+            out.argument = Value::Integer(i64::from(argument))
+        }
         Argument::Peer => out.argument = Value::Integer(i64::from(argument) + 1),
         Argument::Keyed { values, .. } => {
             out.key = Some(Value::Integer(i64::from(key)));

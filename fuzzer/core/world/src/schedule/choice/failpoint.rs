@@ -1,13 +1,13 @@
-//! Failpoints: faults inside a server's code, at the start of a function. For misrule's other crates; it may
-//! change in any release.
+//! Failpoints: faults inside a server's code, at the start of a function.
 //!
 //! A choice has no room for a name, so it holds a hash of the name, and each process keeps a table of the
 //! names that it has met. A serialized choice takes its name along.
 
-use crate::schedule::vocabulary::shape::Shape;
+use crate::schedule::choice::Choice;
 use crate::support::names::{Name, kept};
 use crate::support::rng::Rng;
 use misrule_models::NodeId;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,15 +16,16 @@ use xxhash_rust::xxh3::xxh3_64;
 /// The lens whose keys are the functions that an execution reaches.
 pub const LENS: &str = "functions@impl";
 
-pub(crate) const FUNCTION_BITS: u32 = 25;
+/// The length of the hash. It is part of the points that coverage corpora record for [`LENS`].
+const FUNCTION_BITS: u32 = 25;
 
 fn names() -> MutexGuard<'static, BTreeMap<FunctionId, Name>> {
     static NAMES: Mutex<BTreeMap<FunctionId, Name>> = Mutex::new(BTreeMap::new());
     NAMES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Stands for the name of a function. No file holds it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// Stands for the name of a function.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct FunctionId(u32);
 
 impl FunctionId {
@@ -44,7 +45,7 @@ impl FunctionId {
         names().get(&self).copied()
     }
 
-    pub(crate) fn in_bits(bits: u32) -> Self {
+    fn in_bits(bits: u32) -> Self {
         Self(bits & ((1 << FUNCTION_BITS) - 1))
     }
 
@@ -59,8 +60,21 @@ impl FunctionId {
     }
 }
 
+impl Serialize for FunctionId {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        (self.0, self.name()).serialize(to)
+    }
+}
+
+impl<'de> Deserialize<'de> for FunctionId {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        let (bits, name) = <(u32, Option<String>)>::deserialize(from)?;
+        Ok(name.and_then(|name| Self::register(&name)).unwrap_or(Self::in_bits(bits)))
+    }
+}
+
 /// What follows the hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Then {
     /// The thread goes on.
     Continue,
@@ -89,58 +103,88 @@ impl Then {
 pub struct Failpoint {
     /// The function that is called.
     pub function: FunctionId,
-    /// Which call from now on: one of [`CALLS`](Self::CALLS).
-    pub call: u32,
-    /// The milliseconds of the hold: one of [`HOLDS`](Self::HOLDS).
+    /// Which call from now on, counted from 1.
+    pub call: u8,
+    /// The length of the hold in milliseconds.
     pub hold: u32,
     /// What follows.
     pub then: Then,
 }
 
 impl Failpoint {
-    /// The calls that a choice can name.
-    pub const CALLS: [u32; 10] = [1, 2, 3, 4, 5, 6, 8, 16, 32, 64];
-    /// The holds that a choice can name. They outlast nothing, a request, a periodic flush and an election.
+    /// The holds that campaigns try. They outlast nothing, a request, a periodic flush and an election.
     pub const HOLDS: [u32; 4] = [0, 20, 200, 2_000];
-    /// How many failpoints each function has.
-    pub(crate) const VARIANTS: u8 = (Self::CALLS.len() * Self::HOLDS.len() * Then::ALL.len()) as u8;
+    /// The longest hold, which is that of the longest pause: an hour.
+    pub const HOLD_MAX: u32 = 3_600_000;
 
-    /// The value of the fault. A simpler failpoint has a lower one.
-    ///
-    /// # Panics
-    /// If a choice cannot name its call or its hold.
-    pub fn value(self) -> u32 {
-        let place = |all: &[u32], own| all.binary_search(own).expect("a choice can name the failpoint");
-        let kind = self.then as usize * Self::HOLDS.len() + place(&Self::HOLDS, &self.hold);
-        let variant = kind * Self::CALLS.len() + place(&Self::CALLS, &self.call);
-        (variant as u32) << FUNCTION_BITS | self.function.0
+    /// The choice that sets it.
+    pub fn at(self, node: NodeId) -> Choice {
+        let Self { function, call, hold, then } = self;
+        Choice::Failpoint { node, function, call, hold, then }
     }
 
-    /// The reverse of [`value`](Self::value).
-    pub fn of(value: u32) -> Self {
-        let variant = (value >> FUNCTION_BITS) as usize;
-        let kind = variant / Self::CALLS.len();
-        Self {
-            function: FunctionId::in_bits(value),
-            call: Self::CALLS[variant % Self::CALLS.len()],
-            hold: Self::HOLDS[kind % Self::HOLDS.len()],
-            then: Then::ALL[kind / Self::HOLDS.len()],
-        }
-    }
-
-    /// The part of [`value`](Self::value) above the function, in the words of a schedule.
-    pub(crate) fn shape() -> Shape {
-        let parts = [
-            ("call", Shape::one_of(Self::CALLS.map(|call| call.to_string()))),
-            ("hold", Shape::one_of(Self::HOLDS.map(|hold| format!("{hold}ms")))),
-            ("then", Shape::one_of(Then::ALL.map(Then::word))),
-        ];
-        Shape::record(parts).expect("there are few variants")
+    /// The failpoints with a milder end, a shorter hold, or the next call.
+    pub(crate) fn simpler(self) -> impl Iterator<Item = Self> {
+        let ends = Then::ALL.map(|then| Self { then, ..self });
+        let holds = Self::HOLDS.map(|hold| Self { hold, ..self });
+        let all = ends.into_iter().chain(holds).chain([Self { call: 1, ..self }]);
+        all.filter(move |it| (it.then, it.hold, it.call) < (self.then, self.hold, self.call))
     }
 
     /// The name of its function.
     pub fn name(self) -> &'static str {
         self.function.name().unwrap_or("?")
+    }
+}
+
+/// The values that a schedule's line or a scenario's event gives a failpoint.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Named {
+    call: Option<u8>,
+    hold: Option<u32>,
+    then: Option<Then>,
+}
+
+impl Named {
+    /// The keys, as in `hold=50ms`.
+    pub(crate) const KEYS: [&str; 3] = ["call", "hold", "then"];
+
+    /// Reads the value of one of the [keys](Self::KEYS). The error says what was expected.
+    pub(crate) fn put(&mut self, key: &str, value: &str) -> Result<(), &'static str> {
+        let value = value.to_ascii_lowercase();
+        let had_it = match key {
+            "call" => {
+                let call = value.parse().ok().filter(|call| *call > 0);
+                self.call.replace(call.ok_or("a call from 1 to 255")?).is_some()
+            }
+            "hold" => {
+                let hold = milliseconds(&value).filter(|hold| *hold <= Failpoint::HOLD_MAX);
+                self.hold.replace(hold.ok_or("a hold like `50ms` or `2s`, of at most an hour")?).is_some()
+            }
+            "then" => {
+                let then = Then::ALL.into_iter().find(|then| then.word() == value);
+                self.then.replace(then.ok_or("one of continue, kill, crash")?).is_some()
+            }
+            _ => unreachable!("the caller has found the key"),
+        };
+        if had_it { Err("only one value for this key") } else { Ok(()) }
+    }
+
+    /// The failpoint with these values in place of its own.
+    pub(crate) fn put_into(self, other: Failpoint) -> Failpoint {
+        Failpoint {
+            function: other.function,
+            call: self.call.unwrap_or(other.call),
+            hold: self.hold.unwrap_or(other.hold),
+            then: self.then.unwrap_or(other.then),
+        }
+    }
+}
+
+fn milliseconds(text: &str) -> Option<u32> {
+    match text.strip_suffix("ms") {
+        Some(milliseconds) => milliseconds.parse().ok(),
+        None => text.strip_suffix('s')?.parse::<u32>().ok()?.checked_mul(1_000),
     }
 }
 
@@ -154,7 +198,7 @@ pub trait Functions: Send + Sync + std::panic::RefUnwindSafe {
     fn draw(&self, node: NodeId, rng: &mut Rng) -> Option<FunctionId>;
 }
 
-/// [`Functions`] as a part of [`Links`](crate::Links).
+/// [`Functions`] as a part of [`Enabled`](crate::Enabled).
 #[derive(Clone, Default)]
 pub(crate) struct KnownFunctions(pub(crate) Option<Arc<dyn Functions>>);
 
@@ -164,7 +208,7 @@ impl fmt::Debug for KnownFunctions {
     }
 }
 
-/// They are no state of the links.
+/// They describe the program, and not its state.
 impl PartialEq for KnownFunctions {
     fn eq(&self, _: &Self) -> bool {
         true

@@ -1,15 +1,15 @@
 //! Choices: the atomic decisions of an execution.
 
 pub(crate) mod core;
-pub(crate) mod decoded;
-pub(crate) mod draw_value;
 pub mod failpoint;
 pub(crate) mod keep;
+mod kind;
 pub(crate) mod outcome;
 pub(crate) mod server_fault;
 
-use Role::{Environment, Fault, Protocol, Undoes};
+use failpoint::{FunctionId, Then};
 use keep::Keep;
+pub use kind::{ChoiceKind, On, Role, Row, When};
 use misrule_models::NodeId;
 use outcome::DiskOutcome;
 use serde::{Deserialize, Serialize};
@@ -51,6 +51,7 @@ impl MessageId {
 
 /// One atomic decision. The list of choices is the fuzz input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Choice {
     /// Hand a waiting message to its receiver.
     Deliver(MessageId),
@@ -119,7 +120,6 @@ pub enum Choice {
         /// An index into the vocabulary's draws.
         name: u8,
         /// The value, below the draw's bound.
-        #[serde(with = "draw_value")]
         value: u32,
     },
     /// Stop a node in the middle of its next call or start. After the crash point, disk operations fail and
@@ -183,154 +183,75 @@ pub enum Choice {
         /// The distance in ticks. Positive is forward.
         ticks: i32,
     },
+    /// Stop a server, as `SIGSTOP` does. Its kernel still takes packets and requests.
+    Pause {
+        /// The node of the server.
+        node: NodeId,
+    },
+    /// Undo a pause.
+    Resume {
+        /// The node of the server.
+        node: NodeId,
+    },
+    /// Let a server's syncs hang.
+    Stall {
+        /// The node of the server.
+        node: NodeId,
+        /// For how long.
+        milliseconds: u16,
+    },
+    /// Until the next wait ends, let a server's threads race, split its reads, and lose its datagrams.
+    Disorder {
+        /// The node of the server.
+        node: NodeId,
+        /// Decides the order and the losses.
+        seed: u16,
+    },
+    /// Send a server `SIGKILL`, and restart it.
+    Kill {
+        /// The node of the server.
+        node: NodeId,
+    },
+    /// Send a server `SIGTERM`, and restart it once it has ended.
+    Stop {
+        /// The node of the server.
+        node: NodeId,
+    },
+    /// Let a server's time of day jump.
+    ClockJump {
+        /// The node of the server.
+        node: NodeId,
+        /// The distance. Positive is forward.
+        seconds: i32,
+    },
+    /// Kill a server, and restart it on an empty disk.
+    Wipe {
+        /// The node of the server.
+        node: NodeId,
+    },
+    /// Kill a server, and restart it with one wrong bit in a file.
+    Damage {
+        /// The node of the server.
+        node: NodeId,
+        /// Picks the bit.
+        seed: u16,
+    },
+    /// Hold the thread that makes a later call of a server's function, while other threads run.
+    Failpoint {
+        /// The node of the server.
+        node: NodeId,
+        /// The function that is called.
+        function: FunctionId,
+        /// Which call from now on, counted from 1.
+        call: u8,
+        /// The length of the hold in milliseconds.
+        hold: u32,
+        /// What follows the hold.
+        then: Then,
+    },
 }
 
-const _: () = assert!(size_of::<Choice>() == 8, "a choice stays small");
-
-/// A choice without its arguments. [`ChoiceKind::row`] describes each kind.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-#[repr(u8)]
-#[allow(missing_docs, reason = "the variants of `Choice`")]
-pub enum ChoiceKind {
-    Deliver,
-    Timer,
-    Request,
-    Local,
-    Draw,
-    Drop,
-    Duplicate,
-    /// [`Choice::Crash`] and [`Choice::CrashAt`]
-    Crash,
-    Restart,
-    Cut,
-    Heal,
-    Disk,
-    Retry,
-    Abandon,
-    Clog,
-    Unclog,
-    Jump,
-    Recover,
-}
-
-/// What a choice acts on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum On {
-    /// A message that waits.
-    Message,
-    /// A node.
-    Node,
-    /// One direction of a link.
-    Link,
-    /// A client.
-    Client,
-    /// The whole system.
-    System,
-}
-
-/// Why a choice happens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
-    /// The protocol takes a normal step: a delivery or a timer.
-    Protocol,
-    /// The environment acts: a client, a random draw or a local step, for example.
-    Environment,
-    /// A fault is injected.
-    Fault,
-    /// A fault of the given kind ends.
-    Undoes(ChoiceKind),
-}
-
-impl Role {
-    /// Whether a fault begins or ends.
-    #[doc(hidden)]
-    pub fn is_of_fault(self) -> bool {
-        matches!(self, Self::Fault | Self::Undoes(_))
-    }
-}
-
-/// When a choice takes effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum When {
-    /// At once, in a call into the node.
-    Call,
-    /// At once.
-    Now,
-    /// Later, as when a cut first blocks a message. Until then the choice counts as drawn, but not as
-    /// applied.
-    Met,
-}
-
-/// The facts about a kind of choice. Schedule text, strategies, the minimizer and reports all read them here.
-#[derive(Clone, Copy, Debug)]
-pub struct Row {
-    /// The kind.
-    pub kind: ChoiceKind,
-    /// Its word in schedules, profiles and summaries.
-    pub word: &'static str,
-    /// What it acts on.
-    pub on: On,
-    /// Why it happens.
-    pub role: Role,
-    /// When it takes effect.
-    pub when: When,
-    /// How often it is drawn in the default profile, in parts of 10,000 or so: about 70 % message choices, 20
-    /// % timers, 5 % requests; a stopped node restarts, and a cut or clogged link comes back, after some
-    /// dozen steps.
-    pub weight: u16,
-}
-
-const fn row(kind: ChoiceKind, word: &'static str, on: On, role: Role, when: When, weight: u16) -> Row {
-    Row { kind, word, on, role, when, weight }
-}
-
-#[rustfmt::skip]
-const ROWS: [Row; ChoiceKind::COUNT] = [
-    row(ChoiceKind::Deliver,   "deliver",   On::Message, Protocol,                  When::Call, 7000),
-    row(ChoiceKind::Timer,     "timer",     On::Node,    Protocol,                  When::Call, 2000),
-    row(ChoiceKind::Request,   "request",   On::Node,    Environment,               When::Call,  500),
-    row(ChoiceKind::Local,     "local",     On::Node,    Environment,               When::Call,  800),
-    row(ChoiceKind::Draw,      "draw",      On::Node,    Environment,               When::Met,    50),
-    row(ChoiceKind::Drop,      "drop",      On::Message, Fault,                     When::Now,   200),
-    row(ChoiceKind::Duplicate, "duplicate", On::Message, Fault,                     When::Now,   100),
-    row(ChoiceKind::Crash,     "crash",     On::Node,    Fault,                     When::Now,    20),
-    row(ChoiceKind::Restart,   "restart",   On::Node,    Undoes(ChoiceKind::Crash), When::Call,  300),
-    row(ChoiceKind::Cut,       "cut",       On::Link,    Fault,                     When::Met,    20),
-    row(ChoiceKind::Heal,      "heal",      On::Link,    Undoes(ChoiceKind::Cut),   When::Met,   150),
-    row(ChoiceKind::Disk,      "disk",      On::Node,    Fault,                     When::Met,   100),
-    row(ChoiceKind::Retry,     "retry",     On::Node,    Environment,               When::Call,  150),
-    row(ChoiceKind::Abandon,   "abandon",   On::Client,  Environment,               When::Now,    30),
-    row(ChoiceKind::Clog,      "clog",      On::Link,    Fault,                     When::Met,    10),
-    row(ChoiceKind::Unclog,    "unclog",    On::Link,    Undoes(ChoiceKind::Clog),  When::Met,   150),
-    row(ChoiceKind::Jump,      "jump",      On::Node,    Fault,                     When::Now,    50),
-    row(ChoiceKind::Recover,   "recover",   On::System,  Environment,               When::Now,     0),
-];
-
-impl ChoiceKind {
-    /// How many kinds there are.
-    pub const COUNT: usize = Self::Recover as usize + 1;
-
-    /// All kinds, in order.
-    pub fn all() -> impl Iterator<Item = Self> + Clone {
-        ROWS.iter().map(|row| row.kind)
-    }
-
-    /// The facts about the kind.
-    #[inline]
-    pub fn row(self) -> &'static Row {
-        &ROWS[self as usize]
-    }
-
-    /// The word of the schedule text.
-    pub fn word(self) -> &'static str {
-        self.row().word
-    }
-
-    /// Whether it is a fault, or ends one.
-    pub fn is_fault(self) -> bool {
-        matches!(self.row().role, Fault | Undoes(_))
-    }
-}
+const _: () = assert!(size_of::<Choice>() == 12, "the search keeps millions of choices");
 
 impl Choice {
     /// The kind of the choice.
@@ -355,6 +276,16 @@ impl Choice {
             Self::Clog { .. } => ChoiceKind::Clog,
             Self::Unclog { .. } => ChoiceKind::Unclog,
             Self::Jump { .. } => ChoiceKind::Jump,
+            Self::Pause { .. }
+            | Self::Resume { .. }
+            | Self::Stall { .. }
+            | Self::Disorder { .. }
+            | Self::Kill { .. }
+            | Self::Stop { .. }
+            | Self::ClockJump { .. }
+            | Self::Wipe { .. }
+            | Self::Damage { .. }
+            | Self::Failpoint { .. } => ChoiceKind::Server,
         }
     }
 
@@ -379,6 +310,16 @@ impl Choice {
             | Self::Restart { node }
             | Self::Jump { node, .. } => (node, 0),
             Self::Recover { .. } => (0, 0),
+            Self::Pause { node }
+            | Self::Resume { node }
+            | Self::Stall { node, .. }
+            | Self::Disorder { node, .. }
+            | Self::Kill { node }
+            | Self::Stop { node }
+            | Self::ClockJump { node, .. }
+            | Self::Wipe { node }
+            | Self::Damage { node, .. }
+            | Self::Failpoint { node, .. } => (node, self.server_fault().map_or(0, |kind| kind as u8)),
         }
     }
 
@@ -393,7 +334,7 @@ impl Choice {
 
     /// The node whose code the choice runs.
     pub fn caller(&self) -> Option<NodeId> {
-        self.node().filter(|_| self.kind().row().when == When::Call || self.server_fault().is_some())
+        self.node().filter(|_| self.kind().row().when == When::Call)
     }
 
     /// The choice's node, or both ends of its link. Nodes in a request's argument or in a recovery's core are
@@ -416,7 +357,17 @@ impl Choice {
             | Self::Crash { node, .. }
             | Self::CrashAt { node, .. }
             | Self::Restart { node }
-            | Self::Jump { node, .. } => [Some(node), None],
+            | Self::Jump { node, .. }
+            | Self::Pause { node }
+            | Self::Resume { node }
+            | Self::Stall { node, .. }
+            | Self::Disorder { node, .. }
+            | Self::Kill { node }
+            | Self::Stop { node }
+            | Self::ClockJump { node, .. }
+            | Self::Wipe { node }
+            | Self::Damage { node, .. }
+            | Self::Failpoint { node, .. } => [Some(node), None],
             Self::Abandon { .. } | Self::Recover { .. } => [None, None],
         };
         nodes.into_iter().flatten()

@@ -1,44 +1,27 @@
 //! The faults that only servers have, because they act on a process or on its files.
 //!
-//! [`Choice`] and [`ChoiceKind`] are released, and a new variant would break each `match` on them. So these
-//! faults travel in a corner of [`Choice::Draw`]: high names, with the largest values. A failpoint
-//! needs more bits, and takes them from a range of names. [`Choice::decode`] unpacks them.
-//!
 //! [`ROWS`] has all that the world, the engine and the search know about a fault.
 
-use crate::schedule::choice::draw_value::{FAILPOINT_MARK, is_marked};
-use crate::schedule::choice::failpoint::{FUNCTION_BITS, Failpoint, Then};
+use crate::schedule::choice::failpoint::{Failpoint, Then};
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::{Choice, ChoiceKind, Role};
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
-use std::ops::Range;
 
-/// This many high bits of the draw's value are set. The others hold the fault's value, with its sign.
-const MARK_BITS: u32 = 6;
-
-/// A kind of fault of a server, or the end of one. For misrule's other crates; it may change in any release.
+/// A kind of fault of a server, or the end of one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the variants of `Choice`")]
+#[non_exhaustive]
 pub enum ServerFault {
-    /// The server stops running, as after `SIGSTOP`. Its kernel still takes packets and requests.
     Pause,
-    /// A pause ends.
     Resume,
-    /// The node's syncs hang. The value is the duration in milliseconds.
     Stall,
-    /// Until the next wait ends, threads race, reads are split and datagrams get lost. The value is a seed.
     Disorder,
-    /// The server gets `SIGKILL`, and restarts.
     Kill,
-    /// The server gets `SIGTERM`, and restarts once it has ended.
     Stop,
-    /// The node's time of day jumps. The value holds the seconds as an `i32`.
     ClockJump,
-    /// The server is killed, and restarts on an empty disk.
     Wipe,
-    /// The server is killed, and restarts with one wrong bit in a file. The value picks the bit.
     Damage,
-    /// A later call of a function is held. The value is that of a [`Failpoint`].
     Failpoint,
 }
 
@@ -51,7 +34,7 @@ pub(crate) enum Value {
         max: u32,
         what: &'static str,
     },
-    /// A distance in either direction, stored as an `i32`.
+    /// A distance in either direction.
     Seconds {
         max: u32,
     },
@@ -78,8 +61,6 @@ pub(crate) enum Impact {
 /// The facts about a kind of fault.
 pub(crate) struct FaultRow {
     kind: ServerFault,
-    /// The name of the draw that carries it. Failpoints use 126 to 245, so a new fault takes 125 or below.
-    number: u8,
     /// Its word in schedules, profiles and summaries.
     word: &'static str,
     pub(crate) value: Value,
@@ -92,12 +73,10 @@ pub(crate) struct FaultRow {
     pub(crate) in_contract: Option<(&'static str, &'static str)>,
 }
 
-/// A row for each variant, in the same order. Stored fault profiles list their weights in this order, so a
-/// new fault goes at the end.
+/// A row for each variant, in the same order.
 const ROWS: &[FaultRow] = &[
     FaultRow {
         kind: ServerFault::Pause,
-        number: 246,
         word: "pause",
         value: Value::None,
         impact: Impact::Timing,
@@ -107,7 +86,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Resume,
-        number: 247,
         word: "resume",
         value: Value::None,
         impact: Impact::Timing,
@@ -117,7 +95,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Stall,
-        number: 248,
         word: "stall",
         value: Value::Number { max: 60_000, what: "milliseconds" },
         impact: Impact::Timing,
@@ -127,7 +104,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Disorder,
-        number: 249,
         word: "disorder",
         value: Value::SEED,
         impact: Impact::Timing,
@@ -137,7 +113,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Kill,
-        number: 250,
         word: "kill",
         value: Value::None,
         impact: Impact::Restart,
@@ -147,7 +122,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Stop,
-        number: 251,
         word: "stop",
         value: Value::None,
         impact: Impact::Restart,
@@ -157,7 +131,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::ClockJump,
-        number: 252,
         word: "clock-jump",
         value: Value::Seconds { max: 365 * 24 * 60 * 60 },
         impact: Impact::State,
@@ -170,7 +143,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Wipe,
-        number: 253,
         word: "wipe",
         value: Value::None,
         impact: Impact::DataLoss,
@@ -183,7 +155,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Damage,
-        number: 254,
         word: "damage",
         value: Value::SEED,
         impact: Impact::DataLoss,
@@ -196,7 +167,6 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Failpoint,
-        number: 255,
         word: "failpoint",
         value: Value::Failpoint,
         impact: Impact::Timing,
@@ -225,9 +195,6 @@ impl ServerFault {
     /// The weight of each kind in the default profile.
     pub const WEIGHT: u16 = 20;
 
-    /// The names of the draws that carry failpoints, one for each variant.
-    const VARIANTS: Range<u8> = 246 - Failpoint::VARIANTS..246;
-
     /// The kinds that begin a fault. Each has a weight, and a word in the contract.
     pub fn faults() -> impl Iterator<Item = Self> + Clone {
         Self::ALL.into_iter().filter(|kind| kind.row().in_contract.is_some())
@@ -247,12 +214,11 @@ impl ServerFault {
         self.row().phrase
     }
 
-    /// The largest value, or 0 if the fault takes none. For a signed value, it is the largest distance.
+    /// The largest value, or 0 if the fault takes no single number. For a jump, it is the largest distance.
     pub fn value_max(self) -> u32 {
         match self.row().value {
-            Value::None => 0,
+            Value::None | Value::Failpoint => 0,
             Value::Number { max, .. } | Value::Seconds { max } => max,
-            Value::Failpoint => (u32::from(Failpoint::VARIANTS) << FUNCTION_BITS) - 1,
         }
     }
 
@@ -266,106 +232,97 @@ impl ServerFault {
         self.row().impact == Impact::DataLoss
     }
 
-    /// The choice that injects the fault.
-    pub fn at(self, node: NodeId, value: u32) -> Choice {
-        if self == Self::Failpoint {
-            let name = Self::VARIANTS.start + (value >> FUNCTION_BITS) as u8;
-            return Choice::Draw { node, name, value: FAILPOINT_MARK | (value % (1 << FUNCTION_BITS)) };
+    /// The choice that injects the fault. It is `None` if the fault does not take the value, and for a
+    /// [failpoint](Failpoint::at), which needs more than a number.
+    pub fn at(self, node: NodeId, value: i32) -> Option<Choice> {
+        if value.unsigned_abs() > self.value_max() {
+            return None;
         }
-        Choice::Draw { node, name: self.number(), value: value | !(u32::MAX >> MARK_BITS) }
-    }
-
-    pub(crate) fn number(self) -> u8 {
-        self.row().number
-    }
-
-    /// The kind with this number. A server gets a fault as an [`Input::Request`](crate::Input::Request) whose
-    /// operation is that number, and whose argument is the value.
-    pub fn numbered(number: u8) -> Option<Self> {
-        ROWS.iter().find(|row| row.number == number).map(|row| row.kind)
-    }
-}
-
-/// A fault of a server, as a choice injects it. For misrule's other crates; it may change in any release.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct InjectedFault {
-    /// What happens.
-    pub kind: ServerFault,
-    /// Where it happens.
-    pub node: NodeId,
-    /// The kind says what this means.
-    pub value: u32,
-}
-
-impl InjectedFault {
-    /// The choice that injects it.
-    pub fn choice(self) -> Choice {
-        self.kind.at(self.node, self.value)
-    }
-
-    /// The same fault with each simpler value, for the minimizer.
-    pub fn simpler(self) -> Vec<Choice> {
-        let values = self.failpoint().map_or(vec![0], |it| {
-            let ends = Then::ALL.map(|then| Failpoint { then, ..it });
-            let holds = Failpoint::HOLDS.map(|hold| Failpoint { hold, ..it });
-            ends.into_iter().chain(holds).chain([Failpoint { call: 1, ..it }]).map(Failpoint::value).collect()
-        });
-        let lower = values.into_iter().filter(|value| *value < self.value);
-        lower.map(|value| Self { value, ..self }.choice()).collect()
-    }
-
-    /// The failpoint, if it is one.
-    pub fn failpoint(self) -> Option<Failpoint> {
-        (self.kind == ServerFault::Failpoint).then(|| Failpoint::of(self.value))
-    }
-
-    /// The faults that a failpoint amounts to. A system that need not survive them need not survive it.
-    pub(crate) fn parts(self) -> impl Iterator<Item = Choice> {
-        let pause = self.failpoint().filter(|it| it.hold > 0).map(|_| ServerFault::Pause.at(self.node, 0));
-        pause.into_iter().chain(self.ending())
-    }
-
-    /// The kill or the crash that a failpoint ends with, as a fault between two steps.
-    pub fn ending(self) -> Option<Choice> {
-        match self.failpoint()?.then {
-            Then::Continue => None,
-            Then::Kill => Some(ServerFault::Kill.at(self.node, 0)),
-            Then::Crash => Some(Choice::Crash { node: self.node, keep: Keep::NONE }),
-        }
+        let unsigned = u16::try_from(value).ok();
+        Some(match self {
+            Self::Pause => Choice::Pause { node },
+            Self::Resume => Choice::Resume { node },
+            Self::Stall => Choice::Stall { node, milliseconds: unsigned? },
+            Self::Disorder => Choice::Disorder { node, seed: unsigned? },
+            Self::Kill => Choice::Kill { node },
+            Self::Stop => Choice::Stop { node },
+            Self::ClockJump => Choice::ClockJump { node, seconds: value },
+            Self::Wipe => Choice::Wipe { node },
+            Self::Damage => Choice::Damage { node, seed: unsigned? },
+            Self::Failpoint => return None,
+        })
     }
 }
 
-/// For misrule's other crates; these may change in any release.
-#[doc(hidden)]
 impl Choice {
     /// How many values [`kind_number`](Self::kind_number) has.
     pub const KIND_NUMBERS: u8 = (ChoiceKind::COUNT + ServerFault::ALL.len()) as u8;
 
-    /// The fault of a server that the choice injects.
+    /// The kind of the fault, if it is one of a server.
     #[inline]
-    pub fn server_fault(&self) -> Option<InjectedFault> {
-        let Self::Draw { node, name, value } = *self else { return None };
-        if is_marked(value) && ServerFault::VARIANTS.contains(&name) {
-            let value =
-                u32::from(name - ServerFault::VARIANTS.start) << FUNCTION_BITS | value ^ FAILPOINT_MARK;
-            return Some(InjectedFault { kind: ServerFault::Failpoint, node, value });
-        }
-        if value.leading_ones() < MARK_BITS {
-            return None;
-        }
-        let kind = ServerFault::numbered(name).filter(|kind| *kind != ServerFault::Failpoint)?;
-        let value = ((value << MARK_BITS).cast_signed() >> MARK_BITS).cast_unsigned();
-        Some(InjectedFault { kind, node, value })
+    pub fn server_fault(&self) -> Option<ServerFault> {
+        Some(match self {
+            Self::Pause { .. } => ServerFault::Pause,
+            Self::Resume { .. } => ServerFault::Resume,
+            Self::Stall { .. } => ServerFault::Stall,
+            Self::Disorder { .. } => ServerFault::Disorder,
+            Self::Kill { .. } => ServerFault::Kill,
+            Self::Stop { .. } => ServerFault::Stop,
+            Self::ClockJump { .. } => ServerFault::ClockJump,
+            Self::Wipe { .. } => ServerFault::Wipe,
+            Self::Damage { .. } => ServerFault::Damage,
+            Self::Failpoint { .. } => ServerFault::Failpoint,
+            _ => return None,
+        })
     }
 
-    /// The fault that it ends in, if it only prepares one.
+    /// The one number that a fault of a server has beside its node, if it has one.
+    pub fn fault_value(&self) -> Option<i32> {
+        match *self {
+            Self::Stall { milliseconds, .. } => Some(milliseconds.into()),
+            Self::Disorder { seed, .. } | Self::Damage { seed, .. } => Some(seed.into()),
+            Self::ClockJump { seconds, .. } => Some(seconds),
+            _ => None,
+        }
+    }
+
+    /// The failpoint, if it is one.
+    pub fn failpoint(&self) -> Option<Failpoint> {
+        let Self::Failpoint { function, call, hold, then, .. } = *self else { return None };
+        Some(Failpoint { function, call, hold, then })
+    }
+
+    /// The same fault of a server with each simpler value, for the minimizer.
+    pub fn simpler_faults(&self) -> Vec<Self> {
+        let (node, _) = self.about();
+        if let Some(failpoint) = self.failpoint() {
+            return failpoint.simpler().map(|simpler| simpler.at(node)).collect();
+        }
+        let least = self.server_fault().and_then(|kind| kind.at(node, 0));
+        least.into_iter().filter(|least| least != self).collect()
+    }
+
+    /// The faults that a failpoint amounts to. A system that need not survive them need not survive it.
+    pub(crate) fn parts(&self) -> impl Iterator<Item = Self> {
+        let pause = match *self {
+            Self::Failpoint { node, hold: 1.., .. } => Some(Self::Pause { node }),
+            _ => None,
+        };
+        pause.into_iter().chain(self.ending())
+    }
+
+    /// The kill or the crash that a failpoint ends with, as a fault between two steps.
     pub fn ending(&self) -> Option<Self> {
-        self.server_fault()?.ending()
+        match *self {
+            Self::Failpoint { node, then: Then::Kill, .. } => Some(Self::Kill { node }),
+            Self::Failpoint { node, then: Then::Crash, .. } => Some(Self::Crash { node, keep: Keep::NONE }),
+            _ => None,
+        }
     }
 
     /// The word that begins its line in a schedule.
     pub fn word(&self) -> &'static str {
-        self.server_fault().map_or(self.kind().word(), |fault| fault.kind.word())
+        self.server_fault().map_or(self.kind().word(), ServerFault::word)
     }
 
     /// The [words](Self::word) of all faults.
@@ -377,47 +334,40 @@ impl Choice {
     /// Why it happens.
     #[inline]
     pub fn role(&self) -> Role {
-        self.server_fault().map_or(self.kind(), |fault| fault.kind.row().scaled_by).row().role
+        self.server_fault().map_or(self.kind(), |kind| kind.row().scaled_by).row().role
     }
 
     /// A number below [`KIND_NUMBERS`](Self::KIND_NUMBERS) that only choices with the same
     /// [word](Self::word) share.
     pub fn kind_number(&self) -> u8 {
         const _: () = assert!(Choice::KIND_NUMBERS as u32 <= u32::BITS, "sets of kinds are a `u32`");
-        self.server_fault().map_or(self.kind() as u8, |fault| ChoiceKind::COUNT as u8 + fault.kind as u8)
+        self.server_fault().map_or(self.kind() as u8, |kind| ChoiceKind::COUNT as u8 + kind as u8)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::ServerFault;
-    use crate::schedule::choice::failpoint::{Failpoint, FunctionId};
+    use crate::schedule::choice::failpoint::{Failpoint, FunctionId, Then};
     use crate::schedule::text::{parse, parse_faults, print};
     use crate::{Contract, Rng, Role, Vocabulary};
 
-    const HEADER: &str = "misrule schedule 6\ntarget server 0.1.0\ncontract tcp\nseed 1\n\n";
-
-    #[test]
-    fn each_fault_has_a_number_that_no_other_fault_and_no_operation_has() {
-        for kind in ServerFault::ALL {
-            assert_eq!(ServerFault::numbered(kind.number()), Some(kind));
-            assert!(!ServerFault::VARIANTS.contains(&kind.number()));
-            assert!(usize::from(kind.number()) >= crate::Exclusions::OPERATIONS_MAX);
-        }
-    }
+    const HEADER: &str = "misrule schedule 7\ntarget server 0.1.0\ncontract tcp\nseed 1\n\n";
 
     #[test]
     fn each_fault_reads_back_under_its_own_word() {
         let names = Vocabulary { nodes: 2, ..Vocabulary::default() };
         let mut rng = Rng::new(1);
         for kind in ServerFault::ALL.repeat(20) {
-            let mut size = rng.below(kind.value_max() + 1);
-            if kind == ServerFault::Failpoint {
-                let function = FunctionId::register(&format!("<a::B as C>::f{size}")).unwrap();
-                size = Failpoint { function, ..Failpoint::of(size) }.value();
-            }
+            let size = rng.below(kind.value_max() + 1).cast_signed();
             let is_back = kind == ServerFault::ClockJump && rng.chance(1, 2);
-            let choice = kind.at(1, if is_back { size.wrapping_neg() } else { size });
+            let choice = kind.at(1, if is_back { -size } else { size }).unwrap_or_else(|| {
+                let function = FunctionId::register(&format!("<a::B as C>::f{}", rng.below(9))).unwrap();
+                let call = 1 + rng.below(255) as u8;
+                let hold = rng.below(Failpoint::HOLD_MAX + 1);
+                Failpoint { function, call, hold, then: Then::ALL[rng.below(3) as usize] }.at(1)
+            });
+            assert_eq!(choice.server_fault(), Some(kind));
             let mut file = parse(HEADER, &names).unwrap();
             file.schedule.choices.push(choice);
             let text = print(&file, &names);
@@ -432,7 +382,10 @@ mod tests {
             "stall 1 60001",
             "clock-jump 1 5",
             "failpoint 1",
-            "failpoint 1 call=7 f",
+            "failpoint 1 call=0 f",
+            "failpoint 1 call=256 f",
+            "failpoint 1 hold=50 f",
+            "failpoint 1 hold=3601s f",
             "failpoint 1 then=kill",
             "failpoint 1 f then=kill",
             "failpoint 1 cal=1 f",
@@ -450,9 +403,9 @@ mod tests {
             let text = format!("{}=0", kind.word());
             let profile = parse_faults(&text).unwrap();
             assert_eq!(profile.to_string(), text);
-            let drawn = ServerFault::faults().filter(|it| profile.draws_choice(it.at(0, 0)));
+            let drawn = ServerFault::faults().filter(|it| profile.draws_server_fault(*it));
             assert_eq!(drawn.collect::<Vec<_>>(), others);
-            assert!(!parse_faults("none").unwrap().draws_choice(kind.at(0, 0)));
+            assert!(!parse_faults("none").unwrap().draws_server_fault(kind));
 
             // A disk preset resets only the disk.
             let contract = all.overridden(&format!("no-{},posix-min,media=no-space", kind.word())).unwrap();

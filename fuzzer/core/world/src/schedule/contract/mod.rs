@@ -10,12 +10,13 @@ use crate::schedule::choice::server_fault::ServerFault;
 use crate::schedule::vocabulary::{did_you_mean, nearest};
 use crate::support::spelling::plain;
 pub use clock::ClockContract;
-use servers::ServerContract;
+pub use servers::ServerContract;
 use std::fmt;
 use storage::{DiskPreset, StorageContract};
 
 /// The guarantees of links, disks and clocks, which decide the faults that are possible. Text
-/// form: `fifo+loss,explicit-sync,capacity=48`.
+/// form: `fifo+loss,explicit-sync,capacity=48`. It may gain fields, so end a literal with
+/// `..Contract::default()`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contract {
     /// Whether a link keeps the order of its messages.
@@ -42,6 +43,8 @@ pub struct Contract {
     pub disk: StorageContract,
     /// The guarantees of clocks and message delays.
     pub clock: ClockContract,
+    /// The faults that servers may have.
+    pub servers: ServerContract,
 }
 
 /// Whether a link keeps order.
@@ -67,6 +70,7 @@ impl Default for Contract {
             down: Self::ANY_NUMBER,
             disk: DiskPreset::ExplicitSync.fields(),
             clock: ClockContract::default(),
+            servers: ServerContract::default(),
         }
     }
 }
@@ -161,11 +165,7 @@ impl Contract {
     /// Whether a server can have that fault at all. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub fn allows_server_fault(&self, kind: ServerFault) -> bool {
-        self.servers().nodes_max(kind) > 0 && (self.down > 0 || !kind.restarts())
-    }
-
-    pub(crate) fn servers(&self) -> ServerContract {
-        self.disk.media.servers
+        self.servers.nodes_max(kind) > 0 && (self.down > 0 || !kind.restarts())
     }
 
     fn contradiction(&self) -> Option<&'static str> {
@@ -246,7 +246,7 @@ impl Contract {
             return Some(());
         }
         let own = self.disk.put(part).or_else(|| self.clock.put(part));
-        own.or_else(|| self.disk.media.servers.put(part)).or_else(|| self.links(part))
+        own.or_else(|| self.servers.put(part)).or_else(|| self.links(part))
     }
 
     fn links(&mut self, part: &str) -> Option<()> {
@@ -324,7 +324,7 @@ impl fmt::Display for Contract {
             write!(f, "={}", self.duplicate_within)?;
         }
         write!(f, ",{}", self.disk)?;
-        write!(f, ",capacity={}{}{}", self.capacity, self.clock, self.servers())?;
+        write!(f, ",capacity={}{}{}", self.capacity, self.clock, self.servers)?;
         match self.down {
             Self::ANY_NUMBER => Ok(()),
             0 => f.write_str(",no-crash"),

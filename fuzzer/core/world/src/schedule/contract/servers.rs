@@ -5,7 +5,7 @@ use std::fmt;
 
 /// Which [`ServerFault`]s may happen. Text form: `no-pause,wipe=1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ServerContract {
+pub struct ServerContract {
     /// For each kind, how many nodes may have lost data after it. 0 excludes the kind.
     nodes_max: [u8; ServerFault::ALL.len()],
 }
@@ -24,7 +24,7 @@ pub(crate) fn words() -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 /// The fault that a word of a contract is about, and its limit on nodes.
-pub(crate) fn read_word(part: &str) -> Option<(ServerFault, u8)> {
+fn read_word(part: &str) -> Option<(ServerFault, u8)> {
     let (word, nodes) = match part.split_once('=') {
         Some((word, nodes)) => (word, Some(nodes.parse().ok().filter(|nodes| *nodes <= 16)?)),
         None => (part.strip_prefix("no-")?, None),

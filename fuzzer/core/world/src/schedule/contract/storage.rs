@@ -5,7 +5,6 @@
 //! documentation.
 
 use crate::schedule::choice::outcome::DiskOutcome;
-use crate::schedule::contract::servers::ServerContract;
 use std::fmt;
 
 /// The guarantees of a disk. A preset fills in all fields, and further words change single ones.
@@ -132,8 +131,6 @@ pub struct Media {
     outcomes: u16,
     /// The most media faults in one execution, on all nodes together.
     pub budget: u8,
-    /// This is here because no other part of a released `Contract` can gain a field.
-    pub(crate) servers: ServerContract,
 }
 
 impl Media {
@@ -313,8 +310,7 @@ impl StorageContract {
     /// Applies one word. `None` if it is not about the disk.
     pub(crate) fn put(&mut self, part: &str) -> Option<()> {
         if let Some((preset, _)) = DiskPreset::ALL.iter().find(|(_, known)| *known == part) {
-            let media = Media { servers: self.media.servers, ..Media::default() };
-            *self = Self { media, ..preset.fields() };
+            *self = preset.fields();
             return Some(());
         }
         let (field, value) = part.split_once('=')?;
@@ -378,7 +374,7 @@ fn block(value: &str) -> Option<u32> {
     }
 }
 
-fn media(value: &str, Media { budget, servers, .. }: Media) -> Option<Media> {
+fn media(value: &str, Media { budget, .. }: Media) -> Option<Media> {
     let mut outcomes = 0;
     if value != "none" {
         for part in value.split('+') {
@@ -393,7 +389,7 @@ fn media(value: &str, Media { budget, servers, .. }: Media) -> Option<Media> {
     } else {
         budget
     };
-    Some(Media { outcomes, budget, servers })
+    Some(Media { outcomes, budget })
 }
 
 impl fmt::Display for StorageContract {

@@ -5,13 +5,12 @@ use super::format_1::{Dialect, Position};
 use super::scan::{Word, Words, is_digits};
 use super::server_faults::print_value;
 use crate::schedule::choice::core::Core;
-use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::outcome::DiskOutcome;
 use crate::schedule::choice::{Choice, ChoiceKind, MessageId, NO_CLIENT};
 use crate::schedule::vocabulary::shape::Shape;
 use crate::schedule::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
-use crate::support::spelling::{ARROWS, plain};
+use crate::support::spelling::plain;
 use misrule_models::NodeId;
 
 /// One choice as a line of a schedule, without the line end. A number that the vocabulary has no word for is
@@ -20,11 +19,8 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
     let word = choice.word();
     let numbering = vocabulary.numbering();
     let number = |node| numbering.number(node);
-    match choice.decode() {
-        Decoded::Server(fault) => {
-            format!("{word} {}{}", number(fault.node), print_value(fault))
-        }
-        Decoded::Deliver(id) | Decoded::Drop(id) | Decoded::Duplicate(id) => {
+    match choice {
+        Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
             let count = match id.count().checked_sub(MessageId::COPY) {
                 Some(copy) => format!("copy-{copy}"),
                 None => id.count().to_string(),
@@ -33,19 +29,19 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             let kind = vocabulary.kind_name(id.kind).map_or_else(unknown, str::to_owned);
             format!("{word} {} {kind} {count}", numbering.link(id.from, id.to))
         }
-        Decoded::Timer { node, timer } => {
+        Choice::Timer { node, timer } => {
             format!("{word} {} {}", number(node), name(&vocabulary.timers, timer))
         }
-        Decoded::Local { node, step } => {
+        Choice::Local { node, step } => {
             format!("{word} {} {}", number(node), name(&vocabulary.locals, step))
         }
-        Decoded::Request { node, operation, argument, client } => {
+        Choice::Request { node, operation, argument, client } => {
             let asks = if client == NO_CLIENT { String::new() } else { client_argument(client) };
             let Some(known) = vocabulary.operations.get(usize::from(operation)) else {
                 return format!("{word} {} ?{operation} {argument}{asks}", number(node));
             };
             let argument = match known.argument {
-                typed if let Some(shape) = typed.shape() => shape.print(argument),
+                Argument::Fields(shape) => shape.print(argument),
                 Argument::None => String::new(),
                 Argument::Fresh | Argument::Below(_) => format!(" {argument}"),
                 Argument::Peer => format!(" {}", u64::from(argument) + u64::from(number(0))),
@@ -53,28 +49,38 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             };
             format!("{word} {} {}{argument}{asks}", number(node), known.name)
         }
-        Decoded::Retry { node, client } => format!("{word} {}{}", number(node), client_argument(client)),
-        Decoded::Abandon { client } => format!("{word}{}", client_argument(client)),
-        Decoded::Crash { node, keep } => format!("{word} {}{}", number(node), keep_argument(keep)),
-        Decoded::CrashAt { node, at, keep } => {
+        Choice::Retry { node, client } => format!("{word} {}{}", number(node), client_argument(client)),
+        Choice::Abandon { client } => format!("{word}{}", client_argument(client)),
+        Choice::Crash { node, keep } => format!("{word} {}{}", number(node), keep_argument(keep)),
+        Choice::CrashAt { node, at, keep } => {
             format!("{word} {}{} at={at}", number(node), keep_argument(keep))
         }
-        Decoded::Disk { node, outcome, at } => {
+        Choice::Disk { node, outcome, at } => {
             let at = if at == 1 { String::new() } else { format!(" at={at}") };
             format!("{word} {} {}{at}", number(node), outcome.word())
         }
-        Decoded::Restart { node } => format!("{word} {}", number(node)),
-        Decoded::Jump { node, ticks } => format!("{word} {} {ticks:+}", number(node)),
-        Decoded::Recover { core } => format!("{word} {}", numbering.set(core)),
-        Decoded::Cut { from, to }
-        | Decoded::Heal { from, to }
-        | Decoded::Clog { from, to }
-        | Decoded::Unclog { from, to } => format!("{word} {}", numbering.link(from, to)),
-        Decoded::Draw { node, name: draw, value } => {
+        Choice::Restart { node } => format!("{word} {}", number(node)),
+        Choice::Jump { node, ticks } => format!("{word} {} {ticks:+}", number(node)),
+        Choice::Recover { core } => format!("{word} {}", numbering.set(core)),
+        Choice::Cut { from, to }
+        | Choice::Heal { from, to }
+        | Choice::Clog { from, to }
+        | Choice::Unclog { from, to } => format!("{word} {}", numbering.link(from, to)),
+        Choice::Draw { node, name: draw, value } => {
             let unknown = format!("?{draw}");
             let draw = vocabulary.draws.get(usize::from(draw)).map_or(unknown.as_str(), |draw| draw.name);
             format!("{word} {} {draw} {value}", number(node))
         }
+        Choice::Pause { node }
+        | Choice::Resume { node }
+        | Choice::Stall { node, .. }
+        | Choice::Disorder { node, .. }
+        | Choice::Kill { node }
+        | Choice::Stop { node }
+        | Choice::ClockJump { node, .. }
+        | Choice::Wipe { node }
+        | Choice::Damage { node, .. }
+        | Choice::Failpoint { node, .. } => format!("{word} {}{}", number(node), print_value(choice)),
     }
 }
 
@@ -182,6 +188,7 @@ impl<'a> Reader<'_, 'a> {
             ChoiceKind::Retry => Choice::Retry { node: self.node()?, client: self.client()? },
             ChoiceKind::Abandon => Choice::Abandon { client: self.client()? },
             ChoiceKind::Recover => self.recover()?,
+            ChoiceKind::Server => unreachable!("each fault of servers has its own word"),
         })
     }
 
@@ -216,9 +223,10 @@ impl<'a> Reader<'_, 'a> {
         const EXPECTED: &str = "a link like `1->2`";
         // A message kind may be any word, so nothing is joined to a complete link.
         let mut ahead = *self.words;
-        let is_complete = ahead.next().and_then(Word::split_arrow).is_some_and(|(_, to)| !to.text.is_empty());
-        let word = self.words.need_joined(EXPECTED, if is_complete { &[] } else { &ARROWS })?;
-        let (from, to) = word.split_arrow().ok_or_else(|| word.error(EXPECTED))?;
+        let is_complete =
+            ahead.next().and_then(|word| word.split_once("->")).is_some_and(|(_, to)| !to.text.is_empty());
+        let word = self.words.need_joined(EXPECTED, if is_complete { &[] } else { &["->"] })?;
+        let (from, to) = word.split_once("->").ok_or_else(|| word.error(EXPECTED))?;
         Ok((self.node_in(from)?, self.node_in(to)?))
     }
 
@@ -292,7 +300,7 @@ impl<'a> Reader<'_, 'a> {
         let operations = &self.vocabulary.operations;
         let operation = self.name("an operation", operations.iter().map(|operation| operation.name))?;
         let argument = match operations[usize::from(operation)].argument {
-            typed if let Some(shape) = typed.shape() => self.fields(shape, node)?,
+            Argument::Fields(shape) => self.fields(shape, node)?,
             Argument::None => 0,
             Argument::Fresh => self.number("a value", u64::from(u32::MAX))?,
             Argument::Below(bound) => self.below("a value", bound)?,
@@ -346,7 +354,7 @@ impl<'a> Reader<'_, 'a> {
     fn keyed(&mut self, keys: u8, values: KeyedValues) -> Result<u32, ParseError> {
         let expected = keyed_form(values);
         let max = u64::from(Keyed::VALUE_MAX);
-        let word = self.words.need_joined(expected, &[&ARROWS[..], &["="]].concat())?;
+        let word = self.words.need_joined(expected, &["->", "="])?;
         let parts = word.split_once("=");
         let name = parts.map_or(word, |(name, _)| name);
         let rest = parts.map(|(_, rest)| rest);
@@ -361,7 +369,7 @@ impl<'a> Reader<'_, 'a> {
             (KeyedValues::None, None) => {}
             (KeyedValues::Fresh, Some(rest)) => keyed.value = put(rest)?,
             (KeyedValues::FromTo, Some(rest)) => {
-                let (from, to) = rest.split_arrow().ok_or_else(|| word.error(expected))?;
+                let (from, to) = rest.split_once("->").ok_or_else(|| word.error(expected))?;
                 keyed.from = from.number(0, max, "a value")? as u16;
                 keyed.value = put(to)?;
             }

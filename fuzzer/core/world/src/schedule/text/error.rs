@@ -1,7 +1,6 @@
 //! What is wrong with a schedule's text, and where.
 
 use crate::schedule::vocabulary::{did_you_mean, nearest};
-use crate::support::spelling::is_invisible;
 use std::fmt;
 
 /// The first error in a schedule's text, with its place.
@@ -42,7 +41,7 @@ pub enum ParseErrorKind {
 /// The text at the place of an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
-    /// A word, shortened when it is long; control characters are escaped.
+    /// A word, shortened when it is long; characters that do not show are escaped.
     Word(String),
     /// The end of the line, or a comment.
     LineEnd,
@@ -61,12 +60,10 @@ impl Found {
     pub(super) fn word(text: &str) -> Self {
         let mut word = String::new();
         for c in text.chars().take(FOUND_CHARS_MAX) {
-            if c.is_control() {
-                word.extend(c.escape_debug());
-            } else if is_invisible(c) {
-                word.extend(c.escape_unicode());
-            } else {
+            if c.is_ascii_graphic() {
                 word.push(c);
+            } else {
+                word.extend(c.escape_debug());
             }
         }
         if text.chars().nth(FOUND_CHARS_MAX).is_some() {

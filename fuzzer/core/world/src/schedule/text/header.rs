@@ -74,7 +74,6 @@ pub fn parse_header(text: &str) -> Result<(Header, Body<'_>), ParseError> {
 }
 
 pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header, Body<'_>), ParseError> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut reader = Reader { lines: Lines::new(text), comments: Vec::new(), limits, hint: None };
     let mut words = reader.words(&format!("`{MAGIC} {FORMAT}`"))?;
     let format = format_line(&mut words)?;

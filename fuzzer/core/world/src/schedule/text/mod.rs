@@ -6,7 +6,7 @@
 //! reads the choices with that target's vocabulary. [`parse_written`] does the same, and also reads the early
 //! files of format 1. Nothing here touches files.
 //!
-//! Text may be pasted: the reader ignores code fences, quoting by `>`, indentation and the case of keywords.
+//! The reader ignores indentation, spaces around signs, and the case of keywords.
 
 mod choices;
 mod error;

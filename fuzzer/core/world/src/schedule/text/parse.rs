@@ -5,7 +5,7 @@ use super::error::ParseError;
 use super::format_1::{Dialect, Written};
 use super::header::{Body, parse_header};
 use super::scan::{Content, Word, Words, is_digits};
-use super::server_faults::parse_value;
+use super::server_faults::parse_fault;
 use super::{foreign, profile};
 use crate::schedule::choice::server_fault::ServerFault;
 use crate::schedule::choice::{Choice, ChoiceKind};
@@ -110,7 +110,7 @@ fn read_line(
         let widest = wider.map(|wider| Vocabulary { nodes: foreign::WIDEST, ..wider.clone() });
         let vocabulary = widest.as_ref().unwrap_or(vocabulary);
         let node = Reader { words: &mut words, vocabulary, dialect, hint, position: None }.node()?;
-        file.schedule.choices.push(kind.at(node, parse_value(kind, &mut words)?));
+        file.schedule.choices.push(parse_fault(kind, node, &mut words)?);
         file.lines.push(words.line().number);
     } else {
         let kind = choice_kind(word)?;

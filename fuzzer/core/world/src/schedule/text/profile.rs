@@ -60,7 +60,8 @@ fn weight(
     let weight = number.number(0, u64::from(FaultWeights::MAX), "a weight")? as u16;
     Ok(match ServerFault::faults().find(|kind| kind.word() == known) {
         Some(kind) => weights.with_server_fault(kind, weight),
-        None => weights.with(FaultKind::named(known).expect("the name is known"), weight),
+        None => weights
+            .with(FaultKind::all().find(|kind| kind.name() == known).expect("the name is known"), weight),
     })
 }
 
@@ -71,7 +72,7 @@ fn weight(
 /// # Errors
 /// A line is malformed, a name or a fault appears twice, or the file has no profile.
 pub fn parse_profiles(text: &str) -> Result<Vec<(String, FaultProfile)>, ParseError> {
-    let mut lines = Lines::new(text.strip_prefix('\u{feff}').unwrap_or(text));
+    let mut lines = Lines::new(text);
     let mut profiles: Vec<(String, FaultWeights)> = Vec::new();
     let mut seen = Vec::new();
     for line in lines.by_ref() {
@@ -133,7 +134,7 @@ mod tests {
         let calm = FaultProfile::Custom(drops.with(FaultKind::One(ChoiceKind::Crash), 0));
         let one = parse_profiles("# why\n\ndrop = 40\r\n crash=0\n").unwrap();
         assert_eq!(one, [(String::new(), calm)]);
-        let two = parse_profiles("\u{feff}[calm]\ndrop=40\ncrash =0\n[drops]\ndrop = 40\n[same]").unwrap();
+        let two = parse_profiles("[calm]\ndrop=40\ncrash =0\n[drops]\ndrop = 40\n[same]").unwrap();
         let named = |name: &str, profile| (name.to_owned(), profile);
         let drops = FaultProfile::Custom(drops);
         let same = FaultProfile::Default;

@@ -1,7 +1,7 @@
 //! Splits text into lines and words that know their place.
 
 use super::error::{Found, ParseError, ParseErrorKind};
-use crate::support::spelling::{self, ARROWS, is_invisible, plain};
+use crate::support::spelling;
 
 /// The text of a file's bytes.
 ///
@@ -27,7 +27,7 @@ pub fn utf8(bytes: &[u8]) -> Result<&str, ParseError> {
     })
 }
 
-/// A cursor over lines. It skips the fences of a Markdown code block.
+/// A cursor over lines.
 #[derive(Clone, Debug)]
 pub(super) struct Lines<'a> {
     rest: &'a str,
@@ -69,12 +69,6 @@ impl<'a> Iterator for Lines<'a> {
     type Item = Line<'a>;
 
     fn next(&mut self) -> Option<Line<'a>> {
-        std::iter::from_fn(|| self.next_raw()).find(|line| !line.is_fence())
-    }
-}
-
-impl<'a> Lines<'a> {
-    fn next_raw(&mut self) -> Option<Line<'a>> {
         if self.rest.is_empty() {
             return None;
         }
@@ -111,17 +105,9 @@ impl<'a> Line<'a> {
         Words { line: self, at: self.margin() }
     }
 
-    /// Where the line begins, after indentation and the `>` of a quotation.
+    /// Where the line begins, after its indentation.
     fn margin(self) -> usize {
-        let is_margin = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
-        self.text.len() - self.text.trim_start_matches(is_margin).len()
-    }
-
-    /// Whether it opens or closes a code block: three or more backticks or tildes, and at most a language.
-    fn is_fence(self) -> bool {
-        let text = self.whole().text;
-        let language = text.trim_start_matches(['`', '~']).trim_start();
-        (text.starts_with("```") || text.starts_with("~~~")) && !language.contains(char::is_whitespace)
+        self.text.len() - self.text.trim_start().len()
     }
 
     /// The whole content of the line, as if it were one word.
@@ -153,21 +139,12 @@ pub(super) struct Word<'a> {
 impl Word<'_> {
     /// Whether it spells `keyword`, in any case.
     pub(super) fn is(self, keyword: &str) -> bool {
-        if self.text.is_ascii() {
-            self.text.eq_ignore_ascii_case(keyword)
-        } else {
-            plain(self.text) == keyword
-        }
+        self.text.eq_ignore_ascii_case(keyword)
     }
 
     /// The position of the name that it spells.
     pub(super) fn among<'n>(self, names: impl Iterator<Item = &'n str> + Clone) -> Option<usize> {
         spelling::position(self.text, names)
-    }
-
-    /// The parts before and after its arrow.
-    pub(super) fn split_arrow(self) -> Option<(Self, Self)> {
-        ARROWS.iter().find_map(|arrow| self.split_once(arrow))
     }
 
     /// The parts between its commas.
@@ -194,7 +171,7 @@ impl Word<'_> {
         Self { text: self.text.trim(), start, ..self }
     }
 
-    /// The part after `prefix`, if the word begins with it, in any case and with any dash.
+    /// The part after `prefix`, if the word begins with it, in any case.
     pub(super) fn strip_prefix(self, prefix: &str) -> Option<Self> {
         let end = self.text.chars().take(prefix.len()).map(char::len_utf8).sum();
         let (head, text) = self.text.split_at(end);

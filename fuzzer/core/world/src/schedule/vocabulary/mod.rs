@@ -100,6 +100,8 @@ pub enum Argument {
         /// The values that accompany the key.
         values: KeyedValues,
     },
+    /// The fields of a [typed request](crate::TargetBuilder::on_request).
+    Fields(&'static Shape),
 }
 
 /// The values that accompany the key of an [`Argument::Keyed`].
@@ -145,17 +147,15 @@ impl Keyed {
 }
 
 impl Argument {
-    /// The fields of a [typed request](crate::TargetBuilder::on_request). For misrule's other crates; it may
-    /// change in any release.
-    #[doc(hidden)]
+    /// The fields, if it is the argument of a typed request.
     pub fn shape(self) -> Option<&'static Shape> {
-        if let Self::Below(bound) = self { Shape::registered(bound) } else { None }
+        if let Self::Fields(shape) = self { Some(shape) } else { None }
     }
 
     /// Whether a request of `node` may have this argument.
     pub(crate) fn takes(self, argument: u32, node: NodeId, nodes: NodeId) -> bool {
         match self {
-            _ if let Some(shape) = self.shape() => shape.takes(argument, node, nodes),
+            Self::Fields(shape) => shape.takes(argument, node, nodes),
             Self::None => argument == 0,
             Self::Fresh => true,
             Self::Below(bound) => argument < bound,
@@ -196,7 +196,9 @@ impl DrawName {
 
 /// The word among `words` with the smallest edit distance to `word`, if it is close enough to suggest.
 pub fn nearest<'a>(word: &str, words: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let scored = words.into_iter().map(|candidate| (distance(word, candidate), candidate));
+    let scored = words
+        .into_iter()
+        .map(|candidate| (strsim::levenshtein(&word.to_lowercase(), &candidate.to_lowercase()), candidate));
     let (edits, candidate) = scored.min_by_key(|(edits, _)| *edits)?;
     let longer = candidate.chars().count().max(word.chars().count());
     (edits <= 1 + longer / 3).then_some(candidate)
@@ -205,22 +207,6 @@ pub fn nearest<'a>(word: &str, words: impl IntoIterator<Item = &'a str>) -> Opti
 /// The hint that ends an error about a misspelled word, such as the [`nearest`] one. Empty without a word.
 pub fn did_you_mean(word: Option<&str>) -> String {
     word.map_or_else(String::new, |word| format!(" (did you mean `{word}`?)"))
-}
-
-/// Levenshtein distance of the lower-case forms, over characters.
-fn distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().flat_map(char::to_lowercase).collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.chars().flat_map(char::to_lowercase).enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, y) in b.iter().enumerate() {
-            let next = (diagonal + usize::from(x != *y)).min(row[j] + 1).min(row[j + 1] + 1);
-            diagonal = row[j + 1];
-            row[j + 1] = next;
-        }
-    }
-    row[b.len()]
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ impl Environment {
         let state = call_state.actors_mut();
         state.notice = input.zip(state.connections.as_mut()).and_then(|(it, all)| self.notice(node, it, all));
         let peer = |(Notice::Ended(peer) | Notice::Replaced(peer))| peer;
-        self.enabled.links.extras.last_call.disconnected = state.notice.map(peer);
+        self.enabled.last_call.disconnected = state.notice.map(peer);
         let Some(clocks) = &mut state.clocks else { return };
         let clock = &mut clocks.nodes[usize::from(node)];
         // A slow clock reaches a deadline later than the world does. In a recovery all clocks are exact.
@@ -40,7 +40,7 @@ impl Environment {
         }
         state.expired = if let Some(Input::Timer(kind)) = input { clock.fire(*kind) } else { None };
         let now = Duration::from_nanos(clock.now);
-        self.enabled.links.extras.last_call.now = now;
+        self.enabled.last_call.now = now;
         misrule_interpose::set_time(now);
         if let Some(payload) = state.expired.as_ref().filter(|_| self.watch.trace) {
             self.trace_effect(format!("expired {payload:?} at {now:?}"));
@@ -60,7 +60,7 @@ impl Environment {
         if let Some(all) = &state.connections {
             self.enable_notice(node, all);
         }
-        let was_absent = std::mem::replace(&mut self.enabled.links.extras.absent, state.absent);
+        let was_absent = std::mem::replace(&mut self.enabled.absent, state.absent);
         if state.is_absent(node) && was_absent >> node & 1 == 0 {
             self.reset_link(node, node, contents);
             self.stop_actor(node, state, contents);

@@ -38,7 +38,7 @@ impl Environment {
         match *input {
             Input::Timer(timer) => {
                 call_state.timers &= !(1 << timer);
-                if self.enabled.links.extras.has_long_calls {
+                if self.enabled.has_long_calls {
                     call_state.cut_off = self.cut_off_from(node);
                 }
             }
@@ -55,8 +55,9 @@ impl Environment {
         cut_off.fold(0, |set, other| set | 1 << other)
     }
 
+    /// Prepares any call into a node. [`end_call`](Self::end_call) must follow.
     #[inline]
-    fn begin_call(&mut self, node: NodeId, call_state: &mut CallState) {
+    pub(crate) fn begin_call(&mut self, node: NodeId, call_state: &mut CallState) {
         let at = usize::from(node);
         call_state.me = node;
         call_state.timers = self.timers_of(node);
@@ -95,8 +96,8 @@ impl Environment {
         self.enabled.set_timers(node, call_state.timers, call_state.locals);
         self.touched |= 1 << node;
         if call_state.timing.is_some() {
-            self.enabled.links.extras.timing = call_state.timing.take();
-            self.enabled.links.extras.servers.functions = std::mem::take(&mut call_state.functions);
+            self.enabled.timing = call_state.timing.take();
+            self.enabled.servers.functions = std::mem::take(&mut call_state.functions);
         }
         if !call_state.draws.made.is_empty() {
             self.count_draws(call_state);
@@ -121,7 +122,7 @@ impl Environment {
             self.enabled.up |= 1 << node;
         } else {
             self.enabled.up &= !(1 << node);
-            self.enabled.links.extras.servers.paused &= !(1 << node);
+            self.enabled.servers.paused &= !(1 << node);
         }
         // Messages for a node that is down stay on their links, but cannot be delivered.
         for from in 0..self.nodes() {

@@ -1,7 +1,6 @@
 //! Decides whether a choice applies. An error says why not, and leaves the world unchanged.
 
 use super::Environment;
-use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::{Choice, ChoiceKind, NO_CLIENT};
 use crate::schedule::vocabulary::TIMERS_MAX;
@@ -22,49 +21,58 @@ impl Environment {
     /// The code that executes a choice checks the rest, such as whether a message exists.
     pub(super) fn check(&self, choice: Choice) -> Checked {
         let contract = &self.enabled.contract;
-        match choice.decode() {
+        match choice {
             _ if let Some(why) = self.enabled.exclusion_of(choice) => Err(why),
-            Decoded::Server(fault) => self.enabled.refusal_of(fault).map_or(Ok(()), Err),
-            Decoded::Deliver(_) | Decoded::Jump { .. } => Ok(()),
-            Decoded::Timer { node, timer } => self.check_timer(node, timer),
-            Decoded::Local { node, step } => self.check_local(node, step),
-            Decoded::Request { node, operation, argument, client } => {
+            Choice::Pause { .. }
+            | Choice::Resume { .. }
+            | Choice::Stall { .. }
+            | Choice::Disorder { .. }
+            | Choice::Kill { .. }
+            | Choice::Stop { .. }
+            | Choice::ClockJump { .. }
+            | Choice::Wipe { .. }
+            | Choice::Damage { .. }
+            | Choice::Failpoint { .. } => self.enabled.refusal_of(choice).map_or(Ok(()), Err),
+            Choice::Deliver(_) | Choice::Jump { .. } => Ok(()),
+            Choice::Timer { node, timer } => self.check_timer(node, timer),
+            Choice::Local { node, step } => self.check_local(node, step),
+            Choice::Request { node, operation, argument, client } => {
                 self.check_up(node)?;
                 self.check_request(node, operation, argument, client)
             }
-            Decoded::Retry { node, client } => {
+            Choice::Retry { node, client } => {
                 require(!self.enabled.asks_once, "clients of this target do not ask again")?;
                 self.check_up(node)?;
                 self.clients.check_waits(client)
             }
-            Decoded::Abandon { client } => self.clients.check_waits(client),
-            Decoded::Crash { node, keep } => self.check_crash(node, keep),
-            Decoded::CrashAt { node, .. } => {
+            Choice::Abandon { client } => self.clients.check_waits(client),
+            Choice::Crash { node, keep } => self.check_crash(node, keep),
+            Choice::CrashAt { node, .. } => {
                 self.check_exists(node)?;
                 require(self.may_stop(node), self.why_no_crash())
             }
-            Decoded::Disk { node, outcome, .. } => {
+            Choice::Disk { node, outcome, .. } => {
                 self.check_exists(node)?;
                 require(self.enabled.may_strike(outcome), "the contract excludes the outcome")
             }
-            Decoded::Drop(_) => require(contract.loss, "the contract does not let a link lose messages"),
-            Decoded::Duplicate(_) => {
+            Choice::Drop(_) => require(contract.loss, "the contract does not let a link lose messages"),
+            Choice::Duplicate(_) => {
                 require(contract.duplication, "the contract does not let a link duplicate messages")
             }
-            Decoded::Restart { node } => {
+            Choice::Restart { node } => {
                 self.check_exists(node)?;
                 require(!self.enabled.is_up(node), "the node runs")
             }
-            Decoded::Cut { from, to }
-            | Decoded::Heal { from, to }
-            | Decoded::Clog { from, to }
-            | Decoded::Unclog { from, to } => self.check_link(from, to, choice.kind()),
-            Decoded::Draw { node, name, value } => {
+            Choice::Cut { from, to }
+            | Choice::Heal { from, to }
+            | Choice::Clog { from, to }
+            | Choice::Unclog { from, to } => self.check_link(from, to, choice.kind()),
+            Choice::Draw { node, name, value } => {
                 self.check_exists(node)?;
                 let bound = self.enabled.draws.get(usize::from(name)).copied().unwrap_or(0);
                 require(value < bound, "the value is beyond the draw's bound")
             }
-            Decoded::Recover { .. } => Err("the liveness phase comes last"),
+            Choice::Recover { .. } => Err("the liveness phase comes last"),
         }
     }
 

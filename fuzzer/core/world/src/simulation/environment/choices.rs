@@ -4,7 +4,6 @@ use super::{Contents, Environment};
 use crate::adapter::context::CallState;
 use crate::adapter::system::Input;
 use crate::report::{Effect, Report};
-use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::{Choice, When};
 use crate::state::last_step::LastStep;
@@ -14,6 +13,8 @@ use misrule_models::NodeId;
 pub(crate) enum Next {
     /// Hand the input to the node. A message comes as the number of its content.
     Handle(NodeId, Input<u32>),
+    /// Let the system carry out the fault of this server.
+    Inject(NodeId),
     Restart(NodeId),
     Crash(NodeId, Keep),
     /// Nothing: no node runs.
@@ -82,33 +83,31 @@ impl Environment {
         report: &mut Report,
     ) -> Result<Next, Effect> {
         self.check(choice).map_err(Effect::Skipped)?;
-        match choice.decode() {
-            Decoded::Server(fault) => return Ok(self.inject(fault)),
-            Decoded::Request { node, operation, argument, client } => {
+        match choice {
+            Choice::Request { node, operation, argument, client } => {
                 return Ok(Next::Handle(node, self.request(node, operation, argument, client)));
             }
-            Decoded::Retry { node, client } => return Ok(Next::Handle(node, self.retry(node, client))),
-            Decoded::Crash { node, keep } => return Ok(Next::Crash(node, keep)),
-            Decoded::Restart { node } => {
+            Choice::Retry { node, client } => return Ok(Next::Handle(node, self.retry(node, client))),
+            Choice::Crash { node, keep } => return Ok(Next::Crash(node, keep)),
+            Choice::Restart { node } => {
                 // Nodes that sent to it while it was down had no connection.
                 self.disconnect(node, contents);
                 call_state.restarts = true;
                 return Ok(Next::Restart(node));
             }
-            Decoded::Abandon { client } => self.abandon(client),
-            Decoded::Drop(id) => self.lose(id, contents, report)?,
-            Decoded::Duplicate(id) => self.duplicate(id, contents, report)?,
-            Decoded::CrashAt { node, at, keep } => self.arm_crash(node, at, keep),
-            Decoded::Disk { node, outcome, at } => self.arm_outcome(node, outcome, at)?,
-            Decoded::Cut { from, to }
-            | Decoded::Heal { from, to }
-            | Decoded::Clog { from, to }
-            | Decoded::Unclog { from, to } => self.block(choice.kind(), from, to),
-            Decoded::Jump { node, ticks } => self.jump(node, ticks)?,
-            Decoded::Draw { node, name, value } => call_state.draws.fix(node, name, value),
-            Decoded::Deliver(_) | Decoded::Timer { .. } | Decoded::Local { .. } | Decoded::Recover { .. } => {
-                unreachable!("`act` takes the first three, and `check` refuses a recovery")
-            }
+            Choice::Abandon { client } => self.abandon(client),
+            Choice::Drop(id) => self.lose(id, contents, report)?,
+            Choice::Duplicate(id) => self.duplicate(id, contents, report)?,
+            Choice::CrashAt { node, at, keep } => self.arm_crash(node, at, keep),
+            Choice::Disk { node, outcome, at } => self.arm_outcome(node, outcome, at)?,
+            Choice::Cut { from, to }
+            | Choice::Heal { from, to }
+            | Choice::Clog { from, to }
+            | Choice::Unclog { from, to } => self.block(choice.kind(), from, to),
+            Choice::Jump { node, ticks } => self.jump(node, ticks)?,
+            Choice::Draw { node, name, value } => call_state.draws.fix(node, name, value),
+            _ if let Some(kind) = choice.server_fault() => return Ok(self.inject(kind, choice.about().0)),
+            _ => unreachable!("`apply` takes the common choices, and `check` refuses a recovery"),
         }
         Ok(Next::Done)
     }
@@ -123,9 +122,11 @@ impl Environment {
         // A fault that waits for a message or a disk operation counts as applied only when it meets one.
         let kind = choice.kind();
         let waits = matches!(choice, Choice::CrashAt { .. }) || kind.row().when == When::Met;
-        let count = &mut self.faults[kind as usize];
-        count.drawn += 1;
-        count.applied += u64::from(!waits);
+        // Servers count their own faults.
+        if let Some(count) = self.faults.get_mut(kind as usize) {
+            count.drawn += 1;
+            count.applied += u64::from(!waits);
+        }
         self.note_last_step(report.choice, node);
     }
 
@@ -133,7 +134,6 @@ impl Environment {
     pub(super) fn note_last_step(&mut self, choice: Choice, node: Option<NodeId>) {
         let done = std::mem::take(&mut self.current_step);
         let number = self.enabled.last().number + 1;
-        self.enabled.links.extras.last =
-            LastStep { number, choice: Some(choice), node, died: self.died, ..done };
+        self.enabled.last = LastStep { number, choice: Some(choice), node, died: self.died, ..done };
     }
 }

@@ -154,7 +154,7 @@ impl Environment {
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
             // A wait has many calls into each node.
             if self.enabled.capabilities().has_waits {
-                let sum = &mut self.enabled.links.extras.servers.writes[at];
+                let sum = &mut self.enabled.servers.writes[at];
                 let before = if self.current_step.writers >> node & 1 != 0 { *sum } else { 0 };
                 *sum = before.saturating_add(self.enabled.changes[at]);
                 self.current_step.writers |= 1 << node;

@@ -35,7 +35,7 @@ mod violations;
 use crate::adapter::context::CallState;
 use crate::adapter::observe::Datum;
 use crate::adapter::system::Input;
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::report::{Report, Watch, log, step_goals};
 use crate::scenario::marks;
 use crate::schedule::choice::ChoiceKind;
@@ -196,9 +196,7 @@ impl Environment {
         assert!((1..=64).contains(&vocabulary.nodes), "a world has 1 to 64 nodes");
         assert!(vocabulary.clients <= CLIENTS_MAX, "a world has at most 64 clients");
         let mut enabled = Enabled::new(vocabulary, contract);
-        enabled.links.extras.has_long_calls = has_long_calls;
-        let preempt = vocabulary.draws.iter().position(|draw| *draw == crate::DrawName::PREEMPT);
-        enabled.links.extras.preempt = preempt.map(|at| at as u8);
+        enabled.has_long_calls = has_long_calls;
         Self {
             vocabulary: vocabulary.clone(),
             enabled,

@@ -7,8 +7,8 @@ use crate::adapter::observe::{
 };
 use crate::adapter::system::Input;
 use crate::report::{Report, Watch};
-use crate::schedule::choice::Choice;
-use crate::schedule::choice::server_fault::{Impact, ServerFault};
+use crate::schedule::choice::server_fault::Impact;
+use crate::schedule::choice::{Choice, ChoiceKind};
 use crate::schedule::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use crate::state::clients::{Answer, Call, ClientEvent};
 use crate::support::panics::guard;
@@ -211,12 +211,6 @@ impl Environment {
         self.enabled.last().number + u32::from(self.is_inner)
     }
 
-    /// The fault that came as a request for this operation. A real request names one of the vocabulary.
-    fn server_fault(&self, operation: u8) -> Option<ServerFault> {
-        ServerFault::numbered(operation)
-            .filter(|_| usize::from(operation) >= self.vocabulary.operations.len())
-    }
-
     fn show(
         &self,
         observing: &mut Observing,
@@ -229,14 +223,14 @@ impl Environment {
         let Observing { observer: Some(observer), events, starts, .. } = observing else { return };
         // Step 0 has no input, and its report still holds the choice of an earlier execution.
         let kind = if is_first { StepKind::Start } else { step_kind(data, report.choice) };
-        let name = self.input_name(data).unwrap_or_default();
+        let fault = Some(report.choice).filter(|it| !is_first && it.kind() == ChoiceKind::Server);
+        let name = self.input_name(data).or(fault.map(|it| it.word())).unwrap_or_default();
         if is_first {
             observer.reset();
         }
         if let Some(reason) = lost {
             observer.lose_track(reason);
         }
-        let fault = report.choice.server_fault();
         // Returns whether the observer accepts the step.
         let mut follow = |node, sent: Range<usize>, events: &[Event]| {
             let step = Step {
@@ -249,7 +243,7 @@ impl Environment {
                 numbering: self.vocabulary.numbering(),
                 up: self.enabled.up,
                 events,
-                values: &StepValues { env: self, data, node, sent },
+                values: &StepValues { env: self, data, node, sent, fault },
             };
             let keys = self.watch.keys.then_some(&mut report.keys);
             let Err(violation) = observer.step(&step, keys) else { return true };
@@ -257,7 +251,8 @@ impl Environment {
             false
         };
         // Like a fault of a link, one that only changes a server's timing is no step of the specification.
-        let is_silent = fault.is_some_and(|it| it.kind.row().impact == Impact::Timing);
+        let is_silent =
+            fault.and_then(|it| it.server_fault()).is_some_and(|it| it.row().impact == Impact::Timing);
         if let Some(node) = node.filter(|_| !is_silent) {
             follow(node, 0..data.sent(), events);
         }
@@ -283,9 +278,6 @@ impl Environment {
             Input::Message { .. } => self.vocabulary.kind_name(data.kind(StepMessage::Got)),
             Input::Timer(timer) => timers.get(usize::from(timer)).copied(),
             Input::Local(step) => locals.get(usize::from(step)).copied(),
-            Input::Request { operation, .. } if let Some(fault) = self.server_fault(operation) => {
-                Some(fault.word())
-            }
             Input::Request { operation, .. } => Some(operations.get(usize::from(operation))?.name),
         }
     }
@@ -311,6 +303,7 @@ fn step_kind(data: &dyn StepData, choice: Choice) -> StepKind {
         Some(Input::Timer(_)) => StepKind::Timer,
         Some(Input::Local(_)) => StepKind::Local,
         Some(Input::Request { .. }) => StepKind::Request,
+        None if choice.kind() == ChoiceKind::Server => StepKind::Request,
         None if matches!(choice, Choice::Restart { .. }) => StepKind::Restart,
         None => StepKind::Crash,
     }
@@ -333,6 +326,8 @@ struct StepValues<'a> {
     node: NodeId,
     /// The indices of the messages that this node sent.
     sent: Range<usize>,
+    /// A fault of a server, which a specification sees as a request without a client.
+    fault: Option<Choice>,
 }
 
 impl StepValues<'_> {
@@ -347,14 +342,14 @@ impl Values for StepValues<'_> {
         match self.data.input() {
             Some(Input::Message { from, .. }) => self.message(StepMessage::Got, from, self.node),
             Some(Input::Request { operation, argument, call, retry }) => {
-                let fields = if let Some(fault) = self.env.server_fault(operation) {
-                    let value = (fault.value_max() > 0).then(|| Datum::Int(argument.cast_signed().into()));
-                    of_call(fault.word(), value.into_iter().collect(), None)
-                } else {
-                    let operation = self.env.vocabulary.operations[usize::from(operation)];
-                    of_call(operation.name, arguments(operation.argument, argument), call)
-                };
+                let operation = self.env.vocabulary.operations[usize::from(operation)];
+                let fields = of_call(operation.name, arguments(operation.argument, argument), call);
                 Datum::record(fields.into_iter().chain([("retry", retry.into())]))
+            }
+            None if let Some(fault) = self.fault => {
+                let value = fault.fault_value().map(|value| Datum::Int(value.into()));
+                let fields = of_call(fault.word(), value.into_iter().collect(), None);
+                Datum::record(fields.into_iter().chain([("retry", false.into())]))
             }
             _ => Datum::record([("tag", "".into())]),
         }
@@ -389,9 +384,7 @@ fn of_call(tag: &'static str, args: Vec<Datum>, call: Option<Call>) -> [(&'stati
 fn arguments(kind: Argument, argument: u32) -> Vec<Datum> {
     let Keyed { key, from, value } = Keyed::of(argument);
     match kind {
-        _ if let Some(shape) = kind.shape() => {
-            shape.bare_fields(argument).map(|it| Datum::parse(&it)).collect()
-        }
+        Argument::Fields(shape) => shape.bare_fields(argument).map(|it| Datum::parse(&it)).collect(),
         Argument::None => Vec::new(),
         Argument::Fresh | Argument::Below(_) => vec![argument.into()],
         Argument::Peer => vec![(argument + 1).into()],

@@ -72,7 +72,7 @@ impl Environment {
             self.mark_state(watching, data);
         }
         let Some(marks) = marks::take() else { return };
-        let matcher = &mut self.enabled.links.extras.scenario;
+        let matcher = &mut self.enabled.scenario;
         let matcher = matcher.get_or_insert_with(|| Matcher::new(Arc::clone(&watching.scenario)).into());
         let before = matcher.matched();
         matcher.advance(marks, ran);

@@ -1,19 +1,19 @@
 //! When a fault of a server applies, and what a trace says of servers. Their adapter carries the fault out.
 
 use super::{Environment, Next};
-use crate::adapter::system::Input;
 use crate::schedule::choice::Choice;
-use crate::schedule::choice::failpoint::{Failpoint, Functions};
-use crate::schedule::choice::server_fault::{Impact, InjectedFault, ServerFault};
+use crate::schedule::choice::failpoint::Functions;
+use crate::schedule::choice::server_fault::{Impact, ServerFault};
 use crate::schedule::vocabulary::Argument;
 use crate::state::enabled::Enabled;
+use misrule_models::NodeId;
 
 /// For misrule's other crates; these may change in any release.
 #[doc(hidden)]
 impl Enabled {
     /// Bit set of the nodes whose server is paused.
     pub fn paused(&self) -> u64 {
-        self.links.extras.servers.paused
+        self.servers.paused
     }
 
     /// The most seconds by which a server's clock may jump.
@@ -27,16 +27,17 @@ impl Enabled {
 
     /// The functions of servers.
     pub fn functions(&self) -> Option<&dyn Functions> {
-        self.links.extras.servers.functions.0.as_deref()
+        self.servers.functions.0.as_deref()
     }
 
-    fn refusal_of_failpoint(&self, fault: InjectedFault) -> Option<&'static str> {
-        let name = Failpoint::of(fault.value).function.name();
-        if !self.functions().zip(name).is_some_and(|(functions, name)| functions.has(fault.node, name)) {
-            return Some("the server has no function of that name, its names are stripped, or `rules` is 3");
+    fn refusal_of_failpoint(&self, fault: Choice) -> Option<&'static str> {
+        let name = fault.failpoint().and_then(|failpoint| failpoint.function.name());
+        let (node, _) = fault.about();
+        if !self.functions().zip(name).is_some_and(|(functions, name)| functions.has(node, name)) {
+            return Some("the server has no function of that name, or its names are stripped");
         }
         let is_allowed = |part: Choice| {
-            let kind = part.server_fault().map(|part| part.kind);
+            let kind = part.server_fault();
             self.exclusion_of(part).is_none()
                 && kind.map_or(self.contract.down > 0, |kind| self.contract.allows_server_fault(kind))
         };
@@ -44,11 +45,14 @@ impl Enabled {
             .then_some("the contract or the role excludes its pause, kill or crash")
     }
 
-    /// Why the fault cannot happen now, if so.
-    pub fn refusal_of(
-        &self,
-        fault @ InjectedFault { kind, node, value }: InjectedFault,
-    ) -> Option<&'static str> {
+    /// Why a fault of a server cannot happen now, if so.
+    ///
+    /// # Panics
+    /// If the choice is no such fault.
+    pub fn refusal_of(&self, fault: Choice) -> Option<&'static str> {
+        let kind = fault.server_fault().expect("the choice is a fault of a server");
+        let (node, _) = fault.about();
+        let size = fault.fault_value().map_or(0, i32::unsigned_abs);
         if self.cluster().is_none() {
             return Some("only servers have this fault");
         }
@@ -58,37 +62,36 @@ impl Enabled {
         if !self.contract.allows_server_fault(kind) {
             return Some("the contract excludes the fault");
         }
-        let is_paused = self.links.extras.servers.paused >> node & 1 != 0;
-        let lost_data = (self.links.extras.servers.lost_data | 1 << node).count_ones();
+        let is_paused = self.servers.paused >> node & 1 != 0;
+        let lost_data = (self.servers.lost_data | 1 << node).count_ones();
         match kind {
-            _ if let Some(why) = self.exclusion_of(fault.choice()) => Some(why),
+            _ if let Some(why) = self.exclusion_of(fault) => Some(why),
             ServerFault::Failpoint => self.refusal_of_failpoint(fault),
             ServerFault::Pause if is_paused => Some("the server is paused already"),
             ServerFault::Resume if !is_paused => Some("the server is not paused"),
-            ServerFault::ClockJump => (value.cast_signed().unsigned_abs() > self.clock_jump_max())
+            ServerFault::ClockJump => (size > self.clock_jump_max())
                 .then_some("the setting `jumps` does not let a clock jump that far"),
             _ if kind.row().impact == Impact::Restart && !self.has_crashes() => {
                 Some("the contract does not let more nodes be down")
             }
-            _ if lost_data > self.contract.servers().nodes_max(kind).into() => {
+            _ if lost_data > self.contract.servers.nodes_max(kind).into() => {
                 Some("the contract does not let more nodes lose data")
             }
-            _ => (value > kind.value_max()).then_some("the fault does not take the value"),
+            _ => (size > kind.value_max()).then_some("the fault does not take the value"),
         }
     }
 }
 
 impl Environment {
-    pub(super) fn inject(&mut self, InjectedFault { kind, node, value }: InjectedFault) -> Next {
-        let servers = &mut self.enabled.links.extras.servers;
+    pub(super) fn inject(&mut self, kind: ServerFault, node: NodeId) -> Next {
+        let servers = &mut self.enabled.servers;
         if kind == ServerFault::Pause {
             servers.paused |= 1 << node;
         } else if kind == ServerFault::Resume || kind.restarts() {
             servers.paused &= !(1 << node);
         }
         servers.lost_data |= u64::from(kind.destroys_data()) << node;
-        let input = Input::Request { operation: kind.number(), argument: value, call: None, retry: false };
-        Next::Handle(node, input)
+        Next::Inject(node)
     }
 
     /// Ends a step's trace with the simulated time and a hash of the traffic that the trace omits.

@@ -5,7 +5,7 @@ use crate::adapter::observe::Datum;
 use crate::adapter::system::{Input, System};
 use crate::checker::Checker;
 use crate::liveness::{Direction, Duty, Recovering, Recovers};
-use crate::report::tally::Tally;
+use crate::report::counts::Tally;
 use crate::simulation::environment::{Progress, StepData, StepMessage};
 use crate::state::enabled::Enabled;
 use misrule_models::predicates::Tracker;

@@ -53,7 +53,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// If the vocabulary has no nodes, more than 64 nodes, or more than 64 clients.
     pub fn new(system: S, checker: J, contract: Contract) -> Self {
         let mut env = Environment::new(system.vocabulary(), contract, system.has_long_calls());
-        env.enabled.links.extras.hosts = system.hosts();
+        env.enabled.hosts = system.hosts();
         env.checker_reads_io = checker.reads_io();
         let mut nodes = Vec::new();
         let mut views = Vec::new();
@@ -89,7 +89,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     ) {
         self.model = model;
         self.clone_node = clone_node;
-        self.env.enabled.links.extras.capabilities = capabilities;
+        self.env.enabled.capabilities = capabilities;
         self.env.attach(observing, built);
     }
 
@@ -170,6 +170,21 @@ impl<S: System, J: Checker<S>> World<S, J> {
             // The state beyond a crash point never existed, so checkers must not see it.
             if !self.cx.call_state.has_crashed() {
                 self.system.view(running, view);
+            }
+        });
+        self.end_call(node, result, report);
+    }
+
+    /// Lets the system carry out a fault of a server.
+    #[inline(never)]
+    fn inject(&mut self, node: NodeId, fault: Choice, report: &mut Report) {
+        self.env.begin_call(node, &mut self.cx.call_state);
+        let at = usize::from(node);
+        let result = guard(node, || {
+            let running = self.nodes[at].as_mut().expect("only a running server has a fault");
+            self.system.inject(running, fault, &mut self.cx);
+            if !self.cx.call_state.has_crashed() {
+                self.system.view(running, &mut self.views[at]);
             }
         });
         self.end_call(node, result, report);
@@ -279,6 +294,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             died: env.died,
             touched: env.touched,
             links: Messages { links: &env.enabled.links, contents: &self.cx.contents },
+            enabled: &env.enabled,
         };
         let result = guard(CHECKER, || {
             if is_first {

@@ -5,7 +5,6 @@ use super::erased::RecoveryQuery;
 use crate::adapter::system::System;
 use crate::checker::Checker;
 use crate::liveness::{Direction, Duty, Recovering, Recovery, Standing};
-use crate::processes::counts::{ExtraCounts, handover};
 use crate::processes::inspect::Inspector;
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::schedule::choice::Choice;
@@ -30,6 +29,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             fresh: ongoing.fresh,
             views: &self.views,
             links: Messages { links: &self.env.enabled.links, contents: &self.cx.contents },
+            enabled: &self.env.enabled,
         };
         Some(RecoveryQuery { recovers: self.checker.recovers()?, now })
     }
@@ -65,6 +65,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         {
             Next::Handle(node, input) => {
                 self.handle_input(node, input, report);
+                Some(node)
+            }
+            Next::Inject(node) => {
+                self.inject(node, choice, report);
                 Some(node)
             }
             Next::Restart(node) => {
@@ -199,16 +203,11 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn about(&self) -> About<'_> {
-        handover::offer(|| self.extra_counts());
         let mut tally = self.checker.tally();
         if let Some(model) = &self.model {
             tally = model.follower.tally().joined(tally);
         }
         self.env.about(tally)
-    }
-
-    fn extra_counts(&self) -> ExtraCounts {
-        self.checker.extra_counts()
     }
 
     fn inspector(&self) -> Option<Box<dyn Inspector + '_>> {

@@ -1,5 +1,6 @@
 //! The enabled choices, as counts and bit sets. Each step updates them, because listing them would be slow.
 
+mod counts;
 mod requests;
 
 use super::hosts::Hosts;
@@ -8,12 +9,12 @@ use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::outcome::DiskOutcome;
 use crate::schedule::choice::{Choice, NO_CLIENT};
 use crate::schedule::contract::Contract;
-use crate::schedule::vocabulary::{Argument, Vocabulary};
+use crate::schedule::vocabulary::{Argument, DrawName, Vocabulary};
 use crate::state::capabilities::Capabilities;
-use crate::state::last_step::LastStep;
+use crate::state::last_step::{LastCall, LastStep};
 use crate::state::links::Links;
-use crate::state::servers::Cluster;
 use crate::state::servers::roles::NodeFault;
+use crate::state::servers::{Cluster, ServerState};
 use crate::state::timing::Timing;
 use crate::support::bit_set::nth_bit;
 use misrule_models::NodeId;
@@ -88,6 +89,20 @@ pub struct Enabled {
     pub recent: Vec<u16>,
     /// Counts since the start of the execution.
     pub totals: Totals,
+    pub(crate) capabilities: Capabilities,
+    pub(crate) has_long_calls: bool,
+    /// The position of [`DrawName::PREEMPT`] among the draws.
+    preempt: Option<u8>,
+    pub(crate) hosts: Hosts,
+    pub(crate) last: LastStep,
+    pub(crate) last_call: LastCall,
+    /// The kind and the value of the last request's argument.
+    last_argument: Option<(Argument, u32)>,
+    pub(crate) timing: Option<Timing>,
+    /// Bit set of the nodes that are outside their cluster.
+    pub(crate) absent: u64,
+    pub(crate) servers: ServerState,
+    pub(crate) scenario: Option<Box<Matcher>>,
 }
 crate::clone_in_place!(Enabled {
     nodes,
@@ -116,6 +131,17 @@ crate::clone_in_place!(Enabled {
     served,
     recent,
     totals,
+    capabilities,
+    has_long_calls,
+    preempt,
+    hosts,
+    last,
+    last_call,
+    last_argument,
+    timing,
+    absent,
+    servers,
+    scenario,
 });
 
 impl Enabled {
@@ -148,6 +174,17 @@ impl Enabled {
             clients_waiting: 0,
             served: vec![None; usize::from(vocabulary.clients)],
             recent: vec![0; vocabulary.operations.iter().map(|o| o.argument.keys()).max().unwrap_or(0)],
+            capabilities: Capabilities::IN_PROCESS,
+            has_long_calls: false,
+            preempt: vocabulary.draws.iter().position(|draw| *draw == DrawName::PREEMPT).map(|at| at as u8),
+            hosts: Hosts::default(),
+            last: LastStep::default(),
+            last_call: LastCall::default(),
+            last_argument: None,
+            timing: None,
+            absent: 0,
+            servers: ServerState::default(),
+            scenario: None,
         }
     }
 
@@ -171,32 +208,43 @@ impl Enabled {
         self.served.fill(None);
         self.recent.fill(0);
         self.totals = Totals::default();
+        self.last = LastStep::default();
+        self.last_argument = None;
+        self.timing = None;
+        self.absent = 0;
+        self.servers.clear();
+        self.scenario = None;
+    }
+
+    /// Bit set of the nodes that a target's properties do not concern.
+    pub(crate) fn outsiders(&self) -> u64 {
+        self.absent | self.hosts.nodes
     }
 
     /// What the last step did.
     #[inline]
     pub fn last(&self) -> &LastStep {
-        &self.links.extras.last
+        &self.last
     }
 
     /// Whether the system says that [its calls are long](crate::System::has_long_calls).
     #[doc(hidden)]
     pub fn has_long_calls(&self) -> bool {
-        self.links.extras.has_long_calls
+        self.has_long_calls
     }
 
     /// The number of the draw that preempts threads, if the target has that. For misrule's other crates; it
     /// may change in any release.
     #[doc(hidden)]
     pub fn preempting_draw(&self) -> Option<u8> {
-        self.links.extras.preempt
+        self.preempt
     }
 
     /// How the target runs its nodes. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     #[inline]
     pub fn capabilities(&self) -> &Capabilities {
-        &self.links.extras.capabilities
+        &self.capabilities
     }
 
     /// Whether the target declares that [its nodes are processes](crate::Target::processes()).
@@ -208,7 +256,7 @@ impl Enabled {
     /// The last [reported](crate::Context::tell_timing) state of the system's own clock, if it has one.
     #[doc(hidden)]
     pub fn timing(&self) -> Option<&Timing> {
-        self.links.extras.timing.as_ref()
+        self.timing.as_ref()
     }
 
     /// Whether the system has a clock of its own, and a replay repeats the execution so far.
@@ -252,7 +300,7 @@ impl Enabled {
     #[doc(hidden)]
     #[inline]
     pub fn hosts(&self) -> &Hosts {
-        &self.links.extras.hosts
+        &self.hosts
     }
 
     /// The system calls of all programs so far, or 0 if the target counts none. For misrule's other crates;
@@ -282,7 +330,7 @@ impl Enabled {
     /// any release.
     #[doc(hidden)]
     pub fn last_argument(&self, kind: Argument) -> Option<u32> {
-        self.links.extras.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
+        self.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
     }
 
     /// How far the execution has matched the target's scenario, if one watches it. For misrule's other
@@ -290,7 +338,7 @@ impl Enabled {
     #[doc(hidden)]
     #[inline]
     pub fn scenario(&self) -> Option<&Matcher> {
-        self.links.extras.scenario.as_deref()
+        self.scenario.as_deref()
     }
 
     /// Whether `node` runs.
@@ -303,7 +351,7 @@ impl Enabled {
     #[doc(hidden)]
     pub fn writes_of(&self, node: NodeId) -> u16 {
         let has_written = self.last().writers >> node & 1 != 0;
-        if has_written { self.links.extras.servers.writes[usize::from(node)] } else { 0 }
+        if has_written { self.servers.writes[usize::from(node)] } else { 0 }
     }
 
     /// Whether the timer is enabled, or is a wait that is not listed as such. For misrule's other crates; it
@@ -389,73 +437,4 @@ impl Enabled {
         let nodes = usize::from(self.nodes);
         ((link / nodes) as NodeId, (link % nodes) as NodeId)
     }
-
-    #[inline]
-    pub(crate) fn set_timers(&mut self, node: NodeId, timers: u32, locals: u32) {
-        let at = usize::from(node);
-        // Most calls set no timer, or set the same one again.
-        if self.timers[at] == timers && self.locals[at] == locals {
-            return;
-        }
-        replace(&mut self.timers[at], timers, &mut self.timers_set);
-        replace(&mut self.locals[at], locals, &mut self.locals_enabled);
-    }
-
-    /// Counts the messages that a link could deliver, from the link itself.
-    pub(crate) fn count_deliverable(&self, from: NodeId, to: NodeId) -> u16 {
-        let link = self.links.get(from, to);
-        let is_open = self.is_up(to) && !link.cut.on && !link.clog.on;
-        if is_open { link.len() as u16 } else { 0 }
-    }
-
-    /// Checks the counts that steps update against the state that they count. Strategies pick by these
-    /// counts, so a wrong one would make them pick a choice that is not enabled.
-    #[cfg(debug_assertions)]
-    pub(crate) fn assert_counts(&self) {
-        let mut waiting = 0;
-        let mut cuts = 0;
-        let mut clogs = 0;
-        for (at, link) in self.links.all().iter().enumerate() {
-            let (from, to) = self.ends(at);
-            assert_eq!(self.deliverable[at], self.count_deliverable(from, to), "link {from}->{to}");
-            waiting += u32::from(self.deliverable[at]);
-            cuts += u32::from(link.cut.on);
-            clogs += u32::from(link.clog.on);
-        }
-        assert_eq!(self.waiting, waiting);
-        assert_eq!(self.cuts, cuts);
-        assert_eq!(self.clogs, clogs);
-        let members = |sets: &[u32]| sets.iter().map(|set| set.count_ones()).sum::<u32>();
-        assert_eq!(self.timers_set, members(&self.timers));
-        assert_eq!(self.locals_enabled, members(&self.locals));
-    }
-
-    /// Counts one more deliverable message.
-    #[inline]
-    pub(crate) fn add_deliverable(&mut self, link: usize) {
-        self.deliverable[link] += 1;
-        self.waiting += 1;
-    }
-
-    #[inline]
-    pub(crate) fn set_deliverable(&mut self, link: usize, count: u16) {
-        self.waiting = self.waiting + u32::from(count) - u32::from(self.deliverable[link]);
-        self.deliverable[link] = count;
-    }
-}
-
-/// Replaces a bit set and keeps the sum over all sets up to date. Few bits differ, so looking at each is
-/// cheaper than counting all.
-fn replace(set: &mut u32, with: u32, sum: &mut u32) {
-    let mut differ = *set ^ with;
-    while differ != 0 {
-        let bit = differ.isolate_lowest_one();
-        if with & bit != 0 {
-            *sum += 1;
-        } else {
-            *sum -= 1;
-        }
-        differ ^= bit;
-    }
-    *set = with;
 }

@@ -55,13 +55,10 @@ impl Enabled {
 
     /// Takes note of the values that a request uses.
     pub(crate) fn note_argument(&mut self, operation: u8, argument: u32) {
-        self.links.extras.last_argument =
-            self.operations.get(usize::from(operation)).map(|it| (it.1, argument));
+        self.last_argument = self.operations.get(usize::from(operation)).map(|it| (it.1, argument));
         // The number that packs configured fields is no value, and would use up the few that keys have.
         let is_packed = |(kind, _): (Argument, u32)| kind.shape().is_some();
-        if self.capabilities().has_configured_requests
-            && self.links.extras.last_argument.is_some_and(is_packed)
-        {
+        if self.capabilities().has_configured_requests && self.last_argument.is_some_and(is_packed) {
             return;
         }
         let mut value = argument;

@@ -3,7 +3,6 @@
 pub(crate) mod roles;
 
 use crate::schedule::choice::Choice;
-use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::failpoint::KnownFunctions;
 use crate::schedule::choice::server_fault::ServerFault;
 use crate::support::rng::mix;
@@ -98,21 +97,21 @@ impl Cluster {
         // A schedule may name any node.
         let bit = |node: NodeId| 1_u64.unbounded_shl(node.into());
         let of_server = |kind, node| (NodeFault::Server(kind), bit(node));
-        let (fault, nodes) = match choice.decode() {
-            Decoded::Server(fault) => of_server(fault.kind, fault.node),
-            Decoded::Request { node, operation, .. } => {
+        let (fault, nodes) = match choice {
+            _ if let Some(kind) = choice.server_fault() => of_server(kind, choice.about().0),
+            Choice::Request { node, operation, .. } => {
                 let is_excluded = self.exclusions.of_operation(operation) & bit(node) != 0;
                 return is_excluded.then_some("the node does not take this operation now");
             }
             // These three are the spellings of formats before 6.
-            Decoded::Draw { node, name: Self::STALL, .. } => of_server(ServerFault::Stall, node),
-            Decoded::Draw { node, name: Self::DISORDER, .. } => of_server(ServerFault::Disorder, node),
-            Decoded::Clog { from, to } if from == to => of_server(ServerFault::Pause, from),
-            Decoded::Cut { from, to } | Decoded::Clog { from, to } => {
+            Choice::Draw { node, name: Self::STALL, .. } => of_server(ServerFault::Stall, node),
+            Choice::Draw { node, name: Self::DISORDER, .. } => of_server(ServerFault::Disorder, node),
+            Choice::Clog { from, to } if from == to => of_server(ServerFault::Pause, from),
+            Choice::Cut { from, to } | Choice::Clog { from, to } => {
                 (NodeFault::Partition, bit(from) | bit(to))
             }
-            Decoded::Crash { node, .. } | Decoded::CrashAt { node, .. } => (NodeFault::Crash, bit(node)),
-            Decoded::Disk { node, .. } => (NodeFault::Disk, bit(node)),
+            Choice::Crash { node, .. } | Choice::CrashAt { node, .. } => (NodeFault::Crash, bit(node)),
+            Choice::Disk { node, .. } => (NodeFault::Disk, bit(node)),
             _ => return None,
         };
         (self.exclusions.of_fault(fault) & nodes != 0).then_some("the node's role excludes the fault")

@@ -4,9 +4,7 @@
 //! minimized schedule has no slack for any of that.
 
 use misrule_engine::Chooser;
-use misrule_world::{
-    Choice, ChoiceKind, Cluster, Enabled, NodeFault, NodeId, Rng, Run, ServerFault, bits, mix,
-};
+use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, NodeFault, NodeId, Rng, Run, bits, mix};
 use std::cmp::Reverse;
 use std::collections::VecDeque;
 
@@ -150,10 +148,14 @@ impl Neighbor {
 /// Whether a cluster may need time after this fault or operator's request. A fault that waits for a disk
 /// operation is meant for the next request, so no time may pass after it.
 fn unsettles(choice: Choice) -> bool {
-    let is_armed = matches!(choice, Choice::CrashAt { .. } | Choice::Disk { .. })
-        || choice.server_fault().is_some_and(|it| {
-            matches!(it.kind, ServerFault::Stall | ServerFault::Disorder | ServerFault::Failpoint)
-        });
+    let is_armed = matches!(
+        choice,
+        Choice::CrashAt { .. }
+            | Choice::Disk { .. }
+            | Choice::Stall { .. }
+            | Choice::Disorder { .. }
+            | Choice::Failpoint { .. }
+    );
     choice.kind() == ChoiceKind::Request || choice.role().is_of_fault() && !is_armed
 }
 

@@ -2,7 +2,7 @@
 
 use misrule_engine::Watcher;
 use misrule_files::schedules::noted;
-use misrule_world::{Choice, ChoiceKind, Comment, CommentPlace, Decoded, Report, Run, ScheduleFile, Traffic};
+use misrule_world::{Choice, ChoiceKind, Comment, CommentPlace, Report, Run, ScheduleFile, Traffic};
 use std::collections::BTreeMap;
 
 const SERVED: &str = "served";
@@ -110,7 +110,7 @@ impl<'a> Counter<'a> {
     fn count(&mut self, run: &dyn Run) {
         let about = run.about();
         let Served(counts) = &mut self.service.served;
-        let requests = run.extra_counts().traffic.since(&self.before).requests;
+        let requests = run.about().tally.traffic.since(&self.before).requests;
         for now in requests.into_iter().filter(|now| now.asked > 0) {
             counts.insert(now.name.to_owned(), now.succeeded);
         }
@@ -127,7 +127,7 @@ impl Watcher for Counter<'_> {
         let enabled = run.enabled();
         if step == 0 {
             let about = run.about();
-            self.before = run.extra_counts().traffic;
+            self.before = run.about().tally.traffic;
             self.failed_before = about.calls.failed;
             let read = enabled.cluster().and_then(|cluster| cluster.read);
             self.service.read = read.map(|read| about.vocabulary.operations[usize::from(read)].name);
@@ -137,17 +137,17 @@ impl Watcher for Counter<'_> {
             let read = enabled.cluster().and_then(|cluster| cluster.read);
             self.is_write_open |= Some(operation) != read && !enabled.is_of_operator(operation);
         }
-        match report.choice.decode() {
-            Decoded::CrashAt { .. } | Decoded::Disk { .. } => self.has_armed_fault = true,
-            Decoded::Request { operation, .. } if enabled.is_of_operator(operation) => {
+        match report.choice {
+            Choice::CrashAt { .. } | Choice::Disk { .. } => self.has_armed_fault = true,
+            Choice::Request { operation, .. } if enabled.is_of_operator(operation) => {
                 self.has_had_fault = true;
             }
             // An earlier fault cannot cut this request short.
-            Decoded::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => {
+            Choice::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => {
                 self.has_had_fault = false;
             }
             // Schedules before format 6 spell two faults as draws.
-            Decoded::Draw { .. } => self.has_had_fault = true,
+            Choice::Draw { .. } => self.has_had_fault = true,
             _ => self.has_had_fault |= report.choice.role().is_of_fault(),
         }
         self.count(run);

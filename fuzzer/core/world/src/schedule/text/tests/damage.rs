@@ -15,7 +15,6 @@ fn read(bytes: &[u8], vocabulary: &Vocabulary) -> Result<(), ParseError> {
 
 fn check_place(bytes: &[u8], error: &ParseError) {
     let text = String::from_utf8_lossy(bytes);
-    let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     // A file that ends in a line end has an empty line after it, where the next would stand.
     let line = text.split('\n').nth(error.line - 1);
     let line = line.unwrap_or_else(|| panic!("no line for {error}\n{text}"));

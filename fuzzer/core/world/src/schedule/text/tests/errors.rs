@@ -16,11 +16,11 @@ fn check(text: &str, kind: Kind, message: &str) {
 fn first_lines() {
     let newer = |number| Kind::NewerFormat { number };
     for (text, kind, message) in [
-        ("", Kind::Truncated, "line 1, column 1: expected `misrule schedule 2`, found the end of the file"),
+        ("", Kind::Truncated, "line 1, column 1: expected `misrule schedule 7`, found the end of the file"),
         (
             "misrule sch",
             Kind::Truncated,
-            "line 1, column 1: expected `misrule schedule 2`, found `misrule sch` at the end of the file",
+            "line 1, column 1: expected `misrule schedule 7`, found `misrule sch` at the end of the file",
         ),
         (
             "misrule schedule",
@@ -53,24 +53,24 @@ fn first_lines() {
         (
             "{\"failure\": 1}\n",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found \
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 7`, found \
              `{\"failure\": 1}`",
         ),
         (
             "hello",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found `hello`",
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 7`, found `hello`",
         ),
         (
             "# note\nTry this:\nmisrule schedule 1\n",
             Kind::NotASchedule,
-            "line 2, column 1: not a misrule schedule: expected `misrule schedule 2`, found `Try this:`",
+            "line 2, column 1: not a misrule schedule: expected `misrule schedule 7`, found `Try this:`",
         ),
-        ("\n", Kind::Truncated, "line 2, column 1: expected `misrule schedule 2`, found the end of the file"),
+        ("\n", Kind::Truncated, "line 2, column 1: expected `misrule schedule 7`, found the end of the file"),
         (
             "\u{1b}[0m\n",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found `\\u{1b}[0m`",
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 7`, found `\\u{1b}[0m`",
         ),
     ] {
         check(text, kind, message);

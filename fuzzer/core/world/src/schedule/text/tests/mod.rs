@@ -3,9 +3,9 @@
 mod damage;
 mod errors;
 mod format_1;
-mod pasted;
 mod round_trip;
 mod spec;
+mod typed;
 
 use crate::schedule::vocabulary::{Argument, DrawName, KeyedValues, Operation, Vocabulary};
 
@@ -32,12 +32,12 @@ fn vocabulary() -> Vocabulary {
     }
 }
 
-const HEADER: &str = "misrule schedule 2\ntarget omnipaxos 0.2.4\nset nodes=3\nset trim=off\n\
+const HEADER: &str = "misrule schedule 7\ntarget omnipaxos 0.2.4\nset nodes=3\nset trim=off\n\
     contract reorder,explicit-sync,capacity=48\nseed 0\n\
     expect fail decided-logs-agree 8d1f00aa8d1f00aa\ntrace 3f2a00aa3f2a00aa\n";
 
 /// Canonical text with every kind of line.
-const SAMPLE: &str = "misrule schedule 2
+const SAMPLE: &str = "misrule schedule 7
 target omnipaxos 0.2.4
 set nodes=3
 set trim=off

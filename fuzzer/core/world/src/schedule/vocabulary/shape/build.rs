@@ -1,10 +1,22 @@
 //! Builds the shapes of requests that settings describe, and no Rust type.
 
-use super::registry::FIRST_BOUND;
 use super::{Case, Field, Shape, Style};
 use crate::support::names::kept;
+use std::sync::{Mutex, PoisonError};
 
 impl Shape {
+    /// Interns the shape, so that an argument can be copied. Each distinct one is leaked once.
+    pub fn kept(&self) -> &'static Self {
+        static SHAPES: Mutex<Vec<&Shape>> = Mutex::new(Vec::new());
+        let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = shapes.iter().copied().find(|known| *known == self);
+        known.unwrap_or_else(|| {
+            let shape: &Self = Box::leak(Box::new(self.clone()));
+            shapes.push(shape);
+            shape
+        })
+    }
+
     /// The numbers below `count`.
     pub fn below(count: u32) -> Self {
         Self { style: Style::Below, count, cases: Vec::new() }
@@ -34,7 +46,7 @@ impl Shape {
         let mut count = 1_u32;
         for (name, shape) in parts {
             let unit = count;
-            count = count.checked_mul(shape.count).filter(|count| *count <= FIRST_BOUND)?;
+            count = count.checked_mul(shape.count)?;
             fields.push(Field { name: kept(name), unit, shape });
         }
         Some(Self { style: Style::Record, count, cases: vec![Case { name: "", first: 0, fields }] })

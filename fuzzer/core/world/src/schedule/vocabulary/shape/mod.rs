@@ -8,7 +8,6 @@ mod build;
 mod decode;
 mod fields;
 mod reflect;
-mod registry;
 mod text;
 
 #[cfg(test)]
@@ -74,11 +73,6 @@ impl FieldValue {
     /// The argument with this value in the field.
     pub fn put_into(self, argument: u32) -> u32 {
         argument - argument / self.unit % self.count * self.unit + self.part * self.unit
-    }
-
-    /// The same field in a number that has this many other bits below the fields.
-    pub(crate) fn above(self, bits: u32) -> Self {
-        Self { unit: self.unit << bits, ..self }
     }
 
     pub(crate) fn is_in(self, argument: u32) -> bool {

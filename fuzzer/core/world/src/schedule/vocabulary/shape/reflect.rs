@@ -1,7 +1,6 @@
 //! Learns the structure of a type from what its `Deserialize` asks for.
 
 use super::fields::{BELOW, PEER};
-use super::registry::FIRST_BOUND;
 use super::{Case, Field, Shape, Style};
 use serde::de::value::{Error, MapDeserializer, SeqDeserializer};
 use serde::de::{
@@ -79,7 +78,7 @@ impl Type {
                 fields.push(field);
             }
             whole.cases.push(Case { name, first: whole.count, fields });
-            whole.count = whole.count.checked_add(unit).filter(|count| *count <= FIRST_BOUND)?;
+            whole.count = whole.count.checked_add(unit)?;
         }
         Some(whole)
     }

@@ -1,8 +1,8 @@
-//! Text that was typed by hand or pasted from an issue reads like the clean text.
+//! Text that was typed by hand reads like the clean text.
 
 use super::{SAMPLE, vocabulary};
 use crate::schedule::file::{Header, Schedule};
-use crate::schedule::text::{parse, print};
+use crate::schedule::text::parse;
 use crate::support::rng::Rng;
 
 fn read(text: &str) -> (Header, Schedule) {
@@ -21,22 +21,17 @@ fn keywords(text: &str, change: impl Fn(&str) -> String) -> String {
     each_line(text, |line| if is_free(line) { line.to_owned() } else { change(line) })
 }
 
-/// In the order in which they happen: typing, a word processor, Markdown, quoting, saving.
-const CHANGES: [fn(&str) -> String; 14] = [
+/// In the order in which they happen: typing, then saving.
+const CHANGES: [fn(&str) -> String; 9] = [
     |text| text.replace("1->2", "n1->n2").replace("timer 1", "timer n1").replace("client=2", "client=c2"),
     |text| keywords(text, str::to_uppercase),
     |text| text.replace("->", " -> "),
     |text| text.replace('=', " = ").replace(',', ", "),
-    |text| text.replace("->", "→"),
-    |text| keywords(text, |line| line.replace('-', "\u{2013}")),
     |text| text.replace("seed 0", "seed 0 # drawn"),
     |text| text.replace(' ', "\u{a0}"),
     |text| format!("\n# from the nightly run\n\n{text}\n\n"),
-    |text| format!("```text\n{text}```\n"),
     |text| each_line(text, |line| format!("\t  {line}  ")),
-    |text| each_line(text, |line| format!("> > {line}")),
     |text| text.replace('\n', "\r\n"),
-    |text| format!("\u{feff}{text}"),
 ];
 
 #[test]
@@ -56,14 +51,14 @@ fn each_change_and_any_mix_of_them_reads_like_the_clean_text() {
 }
 
 #[test]
-fn a_quoted_code_block_keeps_its_comments() {
-    let text = each_line(&format!("~~~\n{SAMPLE}~~~"), |line| format!("> {line}"));
-    assert_eq!(print(&parse(&text, &vocabulary()).unwrap(), &vocabulary()), SAMPLE);
-}
-
-#[test]
-fn text_after_a_code_block_is_not_dropped() {
-    let text = format!("```\n{}```\nthen crash n1\n", SAMPLE.split("tail").next().unwrap());
-    let error = parse(&text, &vocabulary()).unwrap_err();
-    assert_eq!(error.line, text.lines().count(), "{error}");
+fn what_a_word_processor_or_markdown_adds_is_an_error_that_shows_it() {
+    for (text, found) in [
+        (SAMPLE.replacen("1->2", "1→2", 1), "`1→2`"),
+        (SAMPLE.replacen("timer", "ti\u{200b}mer", 1), r"`ti\u{200b}mer`"),
+        (format!("```\n{SAMPLE}```\n"), "```"),
+        (each_line(SAMPLE, |line| format!("> {line}")), "`> misrule"),
+    ] {
+        let error = parse(&text, &vocabulary()).unwrap_err().to_string();
+        assert!(error.contains(found), "{error}");
+    }
 }

@@ -1,13 +1,24 @@
 //! The counts of a checker over all executions.
 
+mod servers;
+mod services;
+mod spec;
+mod sums;
+#[cfg(test)]
+mod tests;
+mod traffic;
+
+pub use servers::ServerCounts;
+pub use services::{DatagramFaults, ServiceCounts};
+pub use spec::SpecCounts;
+pub use traffic::{Requests, Traffic};
+
 use crate::support::names;
 use misrule_models::Outcomes;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// A checker's counts over all executions.
-// This struct is released and all its fields are public, so it cannot gain one. Further counts are in
-// `ExtraCounts`. Only those of a specification travel in its lists, because released methods read them here.
+/// A checker's counts over all executions. It may gain fields, so end a literal with `..Tally::default()`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     /// How the model responded to the mapping's events.
@@ -32,6 +43,17 @@ pub struct Tally {
     pub undecided: Vec<(&'static str, u64)>,
     /// How deterministic the nodes were, if they are processes.
     pub repeats: Repeats,
+    /// The counts of the target's specification, if it has one.
+    pub spec: Option<SpecCounts>,
+    /// The requests and messages of processes.
+    #[doc(hidden)]
+    pub traffic: Traffic,
+    /// What the executions of servers have exercised.
+    #[doc(hidden)]
+    pub servers: ServerCounts,
+    /// What the executions of a service have exercised.
+    #[doc(hidden)]
+    pub service: ServiceCounts,
 }
 
 /// How often a node got the same input in the same situation again, and how often it then did the same. This
@@ -54,18 +76,32 @@ impl Repeats {
 impl Tally {
     /// Combines the counts of two checkers. At most one of them may follow a model.
     #[must_use]
-    pub fn joined(mut self, other: Self) -> Self {
+    pub fn joined(mut self, mut other: Self) -> Self {
         if other.steps_followed > 0 {
             self.events = other.events;
-            self.transitions = other.transitions;
+            self.transitions = std::mem::take(&mut other.transitions);
             self.steps_followed = other.steps_followed;
             self.steps_walked = other.steps_walked;
         }
-        self.deviations.extend(other.deviations);
-        self.sometimes.extend(other.sometimes);
-        self.undecided.extend(other.undecided);
-        self.repeats.add(other.repeats);
+        self.deviations.append(&mut other.deviations);
+        self.sometimes.append(&mut other.sometimes);
+        self.undecided.append(&mut other.undecided);
+        self.add_parts(&other);
         self
+    }
+
+    /// Adds the counts that have types of their own.
+    fn add_parts(&mut self, other: &Self) {
+        self.repeats.add(other.repeats);
+        other.spec.iter().for_each(|counts| self.add_spec(counts));
+        self.traffic.add(&other.traffic);
+        self.servers.add(&other.servers);
+        self.service.add(&other.service);
+    }
+
+    /// Adds the counts of a specification.
+    pub fn add_spec(&mut self, counts: &SpecCounts) {
+        self.spec.get_or_insert_default().add(counts);
     }
 
     /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
@@ -77,6 +113,12 @@ impl Tally {
         self.steps_walked = self.steps_walked.saturating_sub(earlier.steps_walked);
         self.repeats.steps = self.repeats.steps.saturating_sub(earlier.repeats.steps);
         self.repeats.same = self.repeats.same.saturating_sub(earlier.repeats.same);
+        if let (Some(now), Some(before)) = (&mut self.spec, &earlier.spec) {
+            *now = now.since(before);
+        }
+        self.traffic = self.traffic.since(&earlier.traffic);
+        self.servers = self.servers.since(&earlier.servers);
+        self.service = self.service.since(&earlier.service);
         for (counts, before) in [
             (&mut self.deviations, &earlier.deviations),
             (&mut self.sometimes, &earlier.sometimes),
@@ -100,19 +142,14 @@ impl Tally {
         self.events.join(other.events);
         self.steps_followed += other.steps_followed;
         self.steps_walked += other.steps_walked;
-        self.repeats.add(other.repeats);
+        self.add_parts(other);
         for (counts, more) in [
             (&mut self.deviations, &other.deviations),
             (&mut self.sometimes, &other.sometimes),
             (&mut self.transitions, &other.transitions),
             (&mut self.undecided, &other.undecided),
         ] {
-            for (name, count) in more {
-                match counts.iter_mut().find(|(known, _)| known == name) {
-                    Some((_, sum)) => *sum += count,
-                    None => counts.push((name, *count)),
-                }
-            }
+            sums::add_listed(counts, more);
         }
     }
 }

@@ -1,0 +1,60 @@
+//! What the executions of a service have exercised.
+
+use super::sums;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The counts of a tokio service or a storage engine.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServiceCounts {
+    /// Whether a node has written to a file.
+    pub has_file_write: bool,
+    /// Whether a node has started a thread.
+    pub has_threads: bool,
+    /// Whether such a thread could be preempted.
+    pub has_preemption: bool,
+    /// The faults of its datagrams.
+    pub datagrams: DatagramFaults,
+    /// How often each own fault of a host has struck.
+    pub host_faults: BTreeMap<String, u64>,
+}
+
+impl ServiceCounts {
+    /// Adds the counts from other executions of the same target.
+    pub fn add(&mut self, other: &Self) {
+        self.has_file_write |= other.has_file_write;
+        self.has_threads |= other.has_threads;
+        self.has_preemption |= other.has_preemption;
+        self.datagrams = self.datagrams.combined(other.datagrams, u64::saturating_add);
+        sums::add(&mut self.host_faults, &other.host_faults);
+    }
+
+    pub(super) fn since(self, earlier: &Self) -> Self {
+        Self {
+            datagrams: self.datagrams.combined(earlier.datagrams, u64::saturating_sub),
+            host_faults: sums::since(self.host_faults, &earlier.host_faults),
+            ..self
+        }
+    }
+}
+
+/// How many datagrams had each fault. For misrule's other crates; it may change in any release.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DatagramFaults {
+    /// They never arrived.
+    pub lost: u64,
+    /// They arrived in a later step.
+    pub delayed: u64,
+    /// They arrived twice.
+    pub duplicated: u64,
+}
+
+impl DatagramFaults {
+    fn combined(self, other: Self, combine: fn(u64, u64) -> u64) -> Self {
+        Self {
+            lost: combine(self.lost, other.lost),
+            delayed: combine(self.delayed, other.delayed),
+            duplicated: combine(self.duplicated, other.duplicated),
+        }
+    }
+}
