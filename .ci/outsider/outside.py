@@ -27,7 +27,6 @@ RELEASED = (
     "misrule-goals",
     "misrule-executor",
     "misrule-test",
-    "misrule-process",
     "misrule-tokio",
     "misrule",
 )
@@ -76,7 +75,7 @@ class Project:
         if is_locked:
             shutil.copy(CHECKOUT / "Cargo.lock", self.directory)
 
-    def cargo(self, *arguments: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    def cargo(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Runs cargo. The result's `stdout` has both streams."""
         toolchain = tomllib.loads((CHECKOUT / "rust-toolchain.toml").read_text())["toolchain"]["channel"]
         environment = {
@@ -88,7 +87,6 @@ class Project:
             # These two save time, and change no behavior.
             "CARGO_INCREMENTAL": "0",
             "CARGO_PROFILE_DEV_DEBUG": "false",
-            **variables,
         }
         return subprocess.run(
             ["cargo", *arguments],

@@ -12,12 +12,12 @@ jobs:
     uses: ./.github/workflows/nightly.yml
   archive:
     needs: [ci, nightly]
-    # The binary needs at least the glibc that it was built with, so this is the oldest runner.
-    runs-on: ubuntu-22.04
+    # The binary needs at least the glibc that it was built with, so this is the oldest runner that is maintained.
+    runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: DIST=dist .ci/run archive
       - name: The tag is the version
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml

@@ -165,8 +165,7 @@ fn manifests_name_the_licence() {
 fn lines_of_rust_fit_the_width_of_rustfmt() {
     const WIDTH: usize = 110;
     let mut problems = Vec::new();
-    let is_frozen = |path: &str| path.starts_with("adapters/tests/compat/") || path.contains("/exported/");
-    for (path, text) in files(&["rs"]).iter().filter(|(path, _)| !is_frozen(path)) {
+    for (path, text) in files(&["rs"]).iter().filter(|(path, _)| !path.contains("/exported/")) {
         for (number, line) in (1..).zip(text.lines()) {
             let is_table = line.trim_start().starts_with("//") && line.ends_with('|');
             if line.chars().count() > WIDTH && !is_table {

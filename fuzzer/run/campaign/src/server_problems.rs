@@ -113,7 +113,7 @@ pub fn untested_faults(counts: &ServerCounts, summary: &Summary, plan: &Plan<'_>
     // The summary's line `functions` says why a server has none.
     let has_functions = !packages(&summary.functions).is_empty();
     let is_allowed = |kind: &ServerFault| {
-        plan.search.faults.draws_choice(kind.at(0, 0))
+        plan.search.faults.draws_server_fault(*kind)
             && contracts.iter().any(|contract| contract.allows_server_fault(*kind))
             && counts.roles_allow(NodeFault::Server(*kind))
             && (has_functions || *kind != ServerFault::Failpoint)

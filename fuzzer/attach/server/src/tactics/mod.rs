@@ -69,7 +69,7 @@ impl Tactics for ServerTactics {
             match choice {
                 // Without the wait, the next requests would reach the server that is ending.
                 Choice::Kill { node } => {
-                    weaker.extend([Choice::Stop { node }, Choice::Timer { node: 0, timer: Cluster::SECOND }])
+                    weaker.extend([Choice::Stop { node }, Choice::Timer { node: 0, timer: Cluster::SECOND }]);
                 }
                 _ => weaker.push(without_power_loss(choice)),
             }

@@ -138,7 +138,6 @@ fn schedules(kind: ChoiceKind, node: u8, a: u8, b: u8) -> Vec<Vec<Choice>> {
         ChoiceKind::Unclog => vec![Choice::Clog { from, to }, Choice::Unclog { from, to }],
         ChoiceKind::Jump => vec![Choice::Jump { node, ticks: [-2, -1, 1, 2][usize::from(at - 1)] }],
         ChoiceKind::Recover => vec![Choice::Recover { core: 3 }],
-        _ => unreachable!("the test lists no {kind:?}"),
         ChoiceKind::Crash => {
             let points =
                 [Keep::NONE, Keep::prefix(1), Keep::ALL].map(|keep| Choice::CrashAt { node, at, keep });
@@ -149,6 +148,7 @@ fn schedules(kind: ChoiceKind, node: u8, a: u8, b: u8) -> Vec<Vec<Choice>> {
                 .map(|(outcome, _)| vec![Choice::Disk { node, outcome, at: 1 + u16::from(a) }])
                 .into();
         }
+        _ => unreachable!("the test lists no {kind:?}"),
     }]
 }
 

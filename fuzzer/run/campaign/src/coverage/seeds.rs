@@ -11,8 +11,7 @@ use misrule_models::stable_hash;
 use misrule_search::Seed;
 use misrule_world::text::parse_foreign;
 use misrule_world::{
-    Argument, Choice, ChoiceKind, Contract, FaultProfile, Keyed, KeyedValues, NO_CLIENT, ScheduleFile,
-    Target, Vocabulary,
+    Argument, Choice, Contract, FaultProfile, Keyed, KeyedValues, NO_CLIENT, ScheduleFile, Target, Vocabulary,
 };
 use std::collections::BTreeSet;
 use std::path::Path;

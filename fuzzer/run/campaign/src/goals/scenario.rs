@@ -136,8 +136,8 @@ fn parse_as_known(
 ) -> Result<Stages, StageError> {
     let tally = run.about().tally;
     let is_modelled = target.has_model() && target.is_modelled(&setup.settings);
-    let of_model = tally.transitions;
-    let of_spec = tally.spec.map_or_default(|counts| counts.actions);
+    let of_model = tally.transitions.clone();
+    let of_spec = tally.spec.clone().map_or_default(|counts| counts.actions);
     let has_lens = resolve::usable(target, &setup.settings).into_iter().any(is_of_predicates);
     let predicates = if has_lens { target.predicates_with(setup) } else { Vec::new() };
     let vocabulary = run.vocabulary();

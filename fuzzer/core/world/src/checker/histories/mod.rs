@@ -116,7 +116,7 @@ fn describe(
     match known.map_or(Argument::None, |known| known.argument) {
         Argument::None => out.argument = Value::Nil,
         Argument::Fresh | Argument::Below(_) | Argument::Fields(_) => {
-            out.argument = Value::Integer(i64::from(argument))
+            out.argument = Value::Integer(i64::from(argument));
         }
         Argument::Peer => out.argument = Value::Integer(i64::from(argument) + 1),
         Argument::Keyed { values, .. } => {
