@@ -9,6 +9,7 @@ use rand::{SeedableRng, rngs::StdRng};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+// Reports name a value by the first listed word in its `Debug` text, or else by the name after `_`.
 names! {
     pub struct Wire(topic::Message<u8>) {
         Join, ForwardJoin, Neighbor, Disconnect, Shuffle, ShuffleReply, IHave, Graft, Prune, _ => Gossip
@@ -53,6 +54,7 @@ impl Actor for Node {
 }
 
 impl Node {
+    /// Gives an event to the crate, and hands each output to misrule. `Instant::now` is the simulated time.
     fn feed(&mut self, event: InEvent<u8>, cx: &mut Context<Wire>) {
         for output in self.state.handle(event, Instant::now().into()) {
             match output {
@@ -86,12 +88,17 @@ pub fn target() -> Target {
             };
             node.feed(InEvent::Command(command), cx);
         })
+        // Each node's clock runs at its own speed, so a timeout can expire while the reply is on its way.
         .on_timer(|node, Timer(timer), cx| node.feed(InEvent::TimerExpired(timer), cx))
+        // This makes links behave as connections. Over UDP, use the contract `reorder+loss+dup` instead.
         .on_disconnect(|node, peer, cx| node.feed(InEvent::PeerDisconnected(peer), cx))
         // iroh's transport replaces a peer's connection without telling the protocol.
         .on_reconnect(|_, _, _| {})
+        // A link is one-sided while it is being set up, and nodes shuffle their neighbors forever. So an
+        // invariant would fail, and the cluster never comes to rest for a final check.
         .eventually("neighbors-mutual", |nodes| nodes.all_pairs(|a, b| a.link(b).0 == b.link(a).0))
         .within(Duration::from_secs(10))
+        // The search returns to rare values of these lenses, and to the broadcasts with the most hops.
         .cover_pairs("links", |a, b| (a.link(b), b.link(a)))
         .cover_cluster("graph", |nodes| nodes.iter().map(|node| node.neighbors).collect::<Vec<_>>())
         .maximize("hops", |node, _| node.hops)
