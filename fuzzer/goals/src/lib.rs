@@ -3,6 +3,8 @@
 //!
 //! Outside an execution of misrule they do nothing: they load one flag and do not evaluate their condition.
 //!
+//! They also do not count in code that a crash would have skipped, such as a destructor.
+//!
 //! ```
 //! fn truncate(log: &mut Vec<u64>, length: usize, committed: usize) {
 //!     misrule_goals::sometimes!("suffix-truncated", length < log.len());
