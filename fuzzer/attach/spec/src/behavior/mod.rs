@@ -3,6 +3,9 @@
 //!
 //! The text of a value becomes a term. Its names are renamed to the configuration's constants, and it becomes
 //! a value. The views of the state are then divided into parts, whose digests a scenario compares.
+//!
+//! Numbers are never renamed, and nodes are not permuted. If the mapping has `Copies`, only the first copy
+//! that changes in an execution is compared.
 
 mod divider;
 mod examples;
