@@ -262,7 +262,7 @@ impl DiskFile {
         })
     }
 
-    /// Makes the file's content and length durable.
+    /// Makes the file's content and length durable, but never its name.
     ///
     /// # Errors
     /// As for [`write_at`](Self::write_at).
