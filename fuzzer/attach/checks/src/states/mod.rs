@@ -22,6 +22,9 @@ use std::num::NonZeroU64;
 /// Like a model, these properties fail long before clients notice anything, and so hide the failure that
 /// clients would see. They therefore run in the same executions as a model: all by default, and half with
 /// `--until`.
+///
+/// They are off if commits may be lost, as on a disk that lies. While a second node is down after a crash
+/// between two writes, `restart-keeps-committed` can miss the loss.
 pub const EARLY_PROPERTIES: &[(&str, &str)] = &[
     ("applied-states-agree", "Nodes that have applied the same entries have the same state."),
     ("applied-is-committed", "A node applies only committed entries."),

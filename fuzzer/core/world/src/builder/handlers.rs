@@ -23,6 +23,10 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
     /// Numbers are mostly small, and strings and lists are short. [`Below`](crate::Below) is a number in a
     /// range, and [`Peer`](crate::Peer) is another node.
     ///
+    /// Integers stay below 256, floats are whole numbers, and strings and lists have at most four items. A
+    /// value that the type rejects, such as 0 for a `NonZeroU8`, makes the request do nothing. Any running
+    /// member may get a request, and nobody waits for an answer.
+    ///
     /// # Panics
     /// If misrule cannot generate the type, because it is recursive, for example.
     #[track_caller]
@@ -56,6 +60,10 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
 
     /// Gives each node a [clock](Context::now), and handles the timers that it sets with
     /// [`after`](Context::after). `T` comes from [`names!`](crate::names!), and may carry data.
+    ///
+    /// A node's timers fire in the order of their deadlines. Unless the contract has a clock, the clocks of
+    /// two nodes may drift apart without bound, so any timeout may expire while a message is on its way. A
+    /// tick of the contract is a millisecond.
     #[expect(clippy::missing_panics_doc, reason = "the handler gets only timers of its type")]
     pub fn on_timer<T: Kinds + Clone + 'static>(
         self,
@@ -83,6 +91,10 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
     /// messages on it. Each end notices that later, in a step of its own, and loses what it sends until then.
     /// A node that sends to an unreachable peer gets the same notice. The contract must have `tcp`, which
     /// becomes the default.
+    ///
+    /// A node reads nothing more from a connection that it has [closed](Context::disconnect). If your
+    /// transport closes only its sending half, send a last message instead, and let the peer disconnect when
+    /// that arrives.
     pub fn on_disconnect(
         self,
         handle: impl Fn(&mut A, NodeId, &mut Context<A::Message>) + Send + Sync + 'static,
@@ -118,6 +130,9 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
     ///
     /// Joining [starts](Actor::start) a node anew, with its disk. `leave` may send last messages. After it,
     /// the node has no timers or connections, and ignores all messages.
+    ///
+    /// A node outside also starts once at the beginning, with incarnation 0, so that properties have a state
+    /// to read. misrule discards what it sends and writes then.
     pub fn members(
         self,
         permanent: NodeId,

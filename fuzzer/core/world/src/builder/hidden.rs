@@ -17,6 +17,8 @@ thread_local!(static WAS_CLONED: Cell<bool> = const { Cell::new(false) });
 ///
 /// misrule clones a node after each step, for its properties and reports. The clone of a `Hidden` is empty
 /// and costs nothing, so only the node's own methods can use the value.
+///
+/// Also hide a handle whose clones share state, or properties would see it change.
 pub struct Hidden<T>(Option<Box<T>>);
 
 impl<T> Hidden<T> {

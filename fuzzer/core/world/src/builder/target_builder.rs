@@ -154,6 +154,10 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     /// `updates` returns a node's [`Updates`](crate::Updates), version vector or the like. It returns `None`
     /// while the node promises nothing, for example while it waits for an earlier update.
     ///
+    /// A crate's own version vector may share its bug, so prefer `Updates`. Replicas can also agree on a
+    /// wrong value. To catch that, compute the expected value from the received operations, and compare both
+    /// in [`after_step`](crate::Actor::after_step).
+    ///
     /// # Panics
     /// Unless `name` is one word, and new.
     #[track_caller]
@@ -174,6 +178,10 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
 
     /// Adds a property that must come true once faults and requests have stopped. The nodes may keep sending
     /// forever, and the property may be false again for moments.
+    ///
+    /// misrule restarts all nodes, heals all links, and lets no timeout fire early. It first delivers the
+    /// messages that the faults have left, and waits for the timers that are due in the first half of the
+    /// [time limit](Self::within). After that, the property passes as soon as it is true once.
     ///
     /// # Panics
     /// Unless `name` is one word, and new. A target has at most 64 such properties.
@@ -384,6 +392,9 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     ///
     /// `model` is a value, or a function of the setup. For more control, pass a [`Mapping`](crate::Mapping)
     /// to [`Target::model`].
+    ///
+    /// If a node crashes in the middle of a step that has already written or sent something, the model skips
+    /// the rest of the execution. Only a mapping with [`project`](crate::Mapping::project) continues there.
     pub fn model<M: Model, Form>(
         self,
         model: impl MakeModel<M, Form>,

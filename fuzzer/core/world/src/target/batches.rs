@@ -12,6 +12,11 @@ use crate::target::Target;
 /// Each input stays a step of its own, so checkers and models see them one by one. The local step `end-batch`
 /// does the rest, and any other input may come before it. Declare it with [`Target::batches`].
 ///
+/// During a batch, the view shows the state in memory, and must count only synced state as durable. If the
+/// commit index counts the node's own unsynced entries, cap it at the synced length, but never lower an index
+/// that the view has shown. Do not hide other commits until the batch ends: the leader may have stepped down
+/// by then, and a model would refuse them.
+///
 /// ```
 /// # use misrule_world::{Batches, Context, Input};
 /// # struct Server;
