@@ -6,6 +6,23 @@
 //!
 //! The model's disks are always synced here, since the kit's properties check durability. For membership
 //! changes, write a [`Mapping`](misrule_world::Mapping).
+//!
+//! # What the model assumes of your code
+//!
+//! - A node handles a message in the step that delivers it. It may ignore entries or a later term, refuse any
+//!   vote, and by default reject any append.
+//! - `Replica::vote` is the vote that the node cast. If your code overwrites that with the leader, keep the
+//!   cast vote in your adapter.
+//! - A follower takes all entries of an append or none, and truncates only where they conflict with its log,
+//!   unless you implement [`Raft::truncates_on_rejection`].
+//! - A snapshot that matches the follower's log removes no entries.
+//! - If a node begins an execution with a snapshot, some node's log ends at that snapshot. Otherwise the
+//!   model cannot know its term.
+//! - A message matches its sender's state in the step that sends it. Messages of earlier terms are exempt,
+//!   and so are vote requests after the step that began the term.
+//!
+//! With batches, the model also exempts the messages of a leader that has stepped down, and ignores
+//! [`Raft::rejects_only_mismatches`] and [`Raft::commits_only_matches`].
 
 mod read_bounds;
 mod steps;
@@ -23,6 +40,10 @@ use misrule_world::{Batches, Call, NodeId, Setup, SetupError};
 pub trait Raft: Replicated {
     /// Translates a message into the model's form. Return `None` for pre-votes, forwarded requests and all
     /// other messages that change no vote, log or commit index.
+    ///
+    /// If your replies carry only the follower's last position, use that index as `matched` when its term
+    /// equals the message's term. The model ignores `hint`. A heartbeat without a previous index is a
+    /// `Heartbeat` with `read: 0`.
     fn message(&self, message: &Self::Message) -> Option<Message>;
 
     /// A number for the content of the entry at an index, the same as in [`message`](Self::message). By
