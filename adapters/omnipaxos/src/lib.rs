@@ -17,6 +17,11 @@
 //! promise of the crate, but the log has one copy fewer meanwhile. A liveness test of the engine shows it in
 //! three steps.
 //!
+//! The default `trim=on` exposes a known bug, a panic that happens even with `--contract tcp`. The settings
+//! `batches`, `snapshots` and `reconfigure` each expose another. The crate panics at a storage error, which
+//! counts as a crash of the node. The repository's regression corpus leaves out the README's bug, so that a
+//! campaign reports it as new.
+//!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
 //!

@@ -20,6 +20,18 @@
 //! There is no transfer of leadership in this release: an operator asks the node that is to lead to stand for
 //! election.
 //!
+//! Liveness is checked only with `elections=ticks` and without `tasks=step`. Campaigns barely exercise
+//! membership changes on five nodes with late flushes.
+//!
+//! # Known problems
+//!
+//! The default settings avoid them. With `membership=single` the cluster can be left without a leader,
+//! `stale-appends=sent` breaks logs, and `flush=late` shuts a leader down. With `purges=at-once` a crash
+//! destroys a node, and `reads=at-once` gives stale reads.
+//!
+//! The packages in `history/` build the target with other releases. The one for 0.10.2 has no model, and has
+//! settings of its own.
+//!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
 //!

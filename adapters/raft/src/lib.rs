@@ -13,6 +13,14 @@
 //! steps into the model's actions, with the details that `steps` records. `compat` hides the differences
 //! between releases, `extras` has the crate's optional features, and `bugs` the planted bugs.
 //!
+//! The default settings avoid the crate's known bugs. `membership=single` with `leaver-steps-down=off`
+//! exposes a panic, and so does `flush=always-later`. `reads=lease` with `check-quorum=on` gives a stale
+//! read, even under `fifo,clock=within-0%`.
+//!
+//! The model does not support `group-commit`, and supports `batches` only with `flush=at-once`. Liveness is
+//! not checked with `ask-snapshots`. With membership changes, it needs `pre-vote` or `check-quorum`, and also
+//! `fresh-snapshots=on` or `snapshots=off`.
+//!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
 //!

@@ -67,6 +67,12 @@
 //!
 //! Left out: several threads, calls of two processes that overlap, and calls while a panic unwinds.
 //!
+//! # Known bugs
+//!
+//! `--contract fsyncgate`, `create=on` and `rare-calls=all` each expose one, and so does `rare-calls=on` with
+//! `peer=writer` and `multimap=on`. The packages in `history/` build the target with other releases. 4.1.0
+//! and 4.2.0 need `check=off`, because their integrity check fails after ordinary steps.
+//!
 //! ```
 //! use misrule_world::{Choice, Keep, NO_CLIENT, Report, Watch};
 //!
