@@ -21,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from shlex import quote
 
-REFERENCE = Path(__file__).resolve().parents[3] / "docs/reference"
+DIFFERENCES = Path(__file__).resolve().parents[3] / "fuzzer/sim/syscalls/README.md"
 GO_PACKAGES = ["os", "net", "syscall", "time"]
 ENVIRONMENT = {"PATH": "/usr/bin:/usr/sbin", "HOME": "/nonexistent"}
 # A test sees only loopback, and can signal only its own processes.
@@ -138,9 +138,9 @@ def main() -> None:
     if (asked.source is None) != (asked.suite == "go"):
         parser.error("libuv and ltp need their built source, and go needs none")
     areas = tomllib.loads(Path(__file__).with_name("documented.toml").read_text())
-    pages = "".join(page.read_text() for page in REFERENCE.glob("server-*.md"))
-    if unknown := [area for suite in areas.values() for area in suite if f"\n| {area} |" not in pages]:
-        parser.error(f"the reference has no rows {unknown}")
+    page = DIFFERENCES.read_text()
+    if unknown := [area for suite in areas.values() for area in suite if f"\n| {area} |" not in page]:
+        parser.error(f"{DIFFERENCES} has no rows {unknown}")
     documented = {test: area for area, tests in areas.get(asked.suite, {}).items() for test in tests}
     out = csv.writer(sys.stdout, lineterminator="\n")
     out.writerow(["test", "result", "reason"])
