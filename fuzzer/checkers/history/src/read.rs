@@ -1,4 +1,4 @@
-//! The text form of histories: one JSON object per line. `docs/reference/histories.md` describes it.
+//! The text form of histories: one JSON object per line. `docs/guides/histories.md` describes it.
 
 use crate::sort::sort_by_number;
 use crate::{History, Operation, Outcome, Value};

@@ -1,4 +1,4 @@
-//! Histories as Jepsen and its tools write them; `docs/reference/histories.md` describes the formats.
+//! Histories as Jepsen and its tools write them; `docs/guides/histories.md` describes the formats.
 //!
 //! ```
 //! use misrule_history::jepsen::{Format, Recorded};
