@@ -5,7 +5,6 @@
     rates.py table < results/rates.csv
 
 `run` prints a row for each of three seeds. `table` compares the last build of each case with the first.
-../README.md has the method.
 """
 
 import csv
