@@ -280,7 +280,7 @@ fn nightly_the_minimizer_keeps_a_load_whose_failure_needs_many_requests() {
 #[test]
 #[ignore = "slow"]
 fn the_manuals_operations_work_and_an_argument_hides_a_placeholder() {
-    let page = fs::read_to_string(format!("{ROOT}/../docs/reference/server-workloads.md")).unwrap();
+    let page = fs::read_to_string(format!("{ROOT}/../docs/guides/server-workloads.md")).unwrap();
     let mut blocks = page.split("```toml\n").filter_map(|rest| rest.split("```").next());
     let operations = blocks.find(|block| block.contains("operations.lock =")).unwrap();
     let server = "[s]\ntarget = 'server'\n[s.set]\nnodes = 1\nnode = 'redis-server'\nclient = 'resp:6379'\n\

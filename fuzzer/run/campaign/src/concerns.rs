@@ -16,7 +16,7 @@ use misrule_search::Outcome;
 use misrule_world::{ServerCounts, Traffic};
 
 const UNPREEMPTED: &str = "the service starts threads, but their code is not instrumented for \
-    preemption, so races between locks or atomic operations were not tested; see docs/guides/threads.md in \
+    preemption, so races between locks or atomic operations were not tested; see docs/guides/services.md in \
     misrule's manual";
 
 /// How a concern affects the verdict. The worst one decides.

@@ -2,7 +2,7 @@
 //! feature `s3`.
 //!
 //! Add [`host`] to a service, and point your client at [`ENDPOINT`], with path-style addresses and the secret
-//! key [`SECRET`]. Every bucket exists. `docs/reference/s3.md` lists the operations and the faults.
+//! key [`SECRET`]. Every bucket exists. `docs/guides/services.md` lists the operations and the faults.
 
 mod listing;
 mod objects;

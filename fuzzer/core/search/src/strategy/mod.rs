@@ -1,4 +1,4 @@
-//! Strategies decide what runs next. Each has its own file, and `docs/reference/search.md` describes them.
+//! Strategies decide what runs next. Each has its own file, and `docs/guides/coverage.md` describes them.
 
 mod baselines;
 mod exhaustive;

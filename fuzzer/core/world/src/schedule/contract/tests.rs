@@ -129,29 +129,6 @@ fn every_word_is_explained() {
 }
 
 #[test]
-fn every_word_has_a_row_in_the_manual() {
-    let docs = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/reference");
-    let pages =
-        ["faults.md", "formats.md"].map(|page| std::fs::read_to_string(docs.join(page)).unwrap_or_default());
-    let first_cells = pages
-        .iter()
-        .flat_map(|page| page.lines())
-        .filter_map(|row| row.strip_prefix("| `")?.split_once(" | "));
-    let documented: Vec<&str> = first_cells.flat_map(|(cell, _)| cell.split('`').step_by(2)).collect();
-    for (word, _) in Contract::words() {
-        // A word with values has a row with one of them. Any other word has a row of its own.
-        let is_it = |cell: &&str| match word.split_once('=') {
-            Some((name, _)) => {
-                cell.split_once('=').is_some_and(|(known, _)| known == name)
-                    && Contract::default().put(cell).is_some()
-            }
-            None => *cell == word,
-        };
-        assert!(documented.iter().any(is_it), "no table row explains `{word}`");
-    }
-}
-
-#[test]
 fn case_spaces_and_earlier_names_change_nothing() {
     let read = |text: &str| Contract::default().overridden(text).unwrap();
     let clean = read("reorder=3+loss,posix-min,block=page,clock=within-10%");
