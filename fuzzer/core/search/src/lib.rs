@@ -22,8 +22,7 @@
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step, its origin |
 //! | turn | the consecutive branches from one exemplar |
-//! | climb | short branches from the newest point or the best level, its *summit*, to get beyond it |
-//! | rung | a state on the way to the summit |
+//! | climb | short branches from the best state so far, to get beyond it; see `hill_climbing` |
 //! | combination | the values that a root draws for the settings that vary |
 //! | exemplar | a recipe, and the step at which it reaches a cell |
 //! | generation, shard | a round of tasks, and the number of a task within it |
@@ -36,7 +35,6 @@ mod archive;
 mod atomic;
 mod behavior;
 mod campaign;
-mod climb;
 pub mod codec;
 mod counts;
 mod coverage;
@@ -44,6 +42,7 @@ mod driver;
 mod following;
 mod found;
 mod granularity;
+mod hill_climbing;
 mod job;
 mod kept;
 mod measuring;

@@ -119,7 +119,7 @@ pub(crate) enum Mutation {
     /// Takes the choice that a scenario's next stage names, in one of this many steps at which it is enabled.
     Aim(u32),
     /// The execution ends when a scenario falls back, or after this many steps without a further stage.
-    Patience(u32),
+    StallLimit(u32),
 }
 
 /// Picks one of the enabled choices.

@@ -80,6 +80,15 @@ impl Chance {
     /// Certainty.
     pub const WHOLE: u32 = 64;
 
+    /// The probability `part / whole`.
+    ///
+    /// # Panics
+    /// If that is no whole number of 64ths, or above 1.
+    pub const fn of(part: u32, whole: u32) -> Self {
+        assert!(part <= whole && Self::WHOLE.is_multiple_of(whole), "a chance is a number of 64ths");
+        Self(part * (Self::WHOLE / whole))
+    }
+
     /// Draws whether the event happens.
     #[inline]
     pub fn hits(self, rng: &mut Rng) -> bool {

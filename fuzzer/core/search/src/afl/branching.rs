@@ -4,7 +4,7 @@
 use super::context::{Branching, Context};
 use super::input::{Candidate, Place};
 use crate::archive::Exemplar;
-use crate::climb::{Attempt, draw_aim};
+use crate::hill_climbing::{Attempt, draw_aim};
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
 use crate::strategy::Part;
 use misrule_engine::sampler::{one_of, small};
@@ -61,7 +61,7 @@ fn climb(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let recipe = Recipe { id: cx.rng.next(), origin: Origin::Branch(point), mutations, ..input.recipe };
     // A short try takes the place of the sampler, so the other mutators have nothing to change.
     let place = if attempt.is_short() { Place::Onward } else { Place::After };
-    // Its patience ends it.
+    // Its stall limit ends it.
     let steps = cx.settings.steps_max;
     *input = Candidate { recipe, steps, is_keyed: true, place, climbs: true, ..Candidate::default() };
     true

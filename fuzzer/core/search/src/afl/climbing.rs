@@ -4,8 +4,8 @@
 use super::Settings;
 use super::metadata::impl_metadata;
 use super::turn::Turn;
-use crate::archive::{Archive, Rung};
-use crate::climb::{Attempt, Climber, draw_aim};
+use crate::archive::{Archive, Visit};
+use crate::hill_climbing::{Attempt, Climber, draw_aim};
 use crate::recipe::Mutation;
 use libafl::{Error, HasMetadata};
 use misrule_world::Rng;
@@ -24,10 +24,10 @@ pub(super) fn with_climber<R>(
     Ok(result)
 }
 
-/// The turn for one branch from a rung.
-pub(super) fn turn_of(rung: Rung, attempt: Attempt, archive: &Archive) -> Turn {
-    let facet = archive.cells()[rung.cell as usize].facet();
-    let mut turn = Turn::new(rung.cell, facet, rung.exemplar, None, 0);
+/// The turn for one branch of the climber.
+pub(super) fn turn_of(origin: Visit, attempt: Attempt, archive: &Archive) -> Turn {
+    let facet = archive.cell(origin.cell).facet();
+    let mut turn = Turn::new(origin.cell, facet, origin.exemplar, None, 0);
     turn.attempt = Some(attempt);
     turn
 }

@@ -18,8 +18,8 @@ mod turn;
 
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError};
-use crate::climb::Climber;
 use crate::counts::Counts;
+use crate::hill_climbing::Climber;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Mutation, Recipe};
@@ -234,7 +234,8 @@ impl<'a> FuzzLoop<'a> {
             }
             Source::Mutant => {
                 let scheduler = HasScheduler::<Candidate, State>::scheduler_mut(fuzzer);
-                scheduler.climbing = climb.and_then(|(rung, attempt)| Some(turn_of(rung?, attempt, archive)));
+                scheduler.climbing =
+                    climb.and_then(|(origin, attempt)| Some(turn_of(origin?, attempt, archive)));
                 None
             }
         };

@@ -2,7 +2,7 @@
 
 use super::climbing::with_climber;
 use super::input::Candidate;
-use crate::archive::{Archive, Exemplar, Novelty, Reached, Rung};
+use crate::archive::{Archive, Exemplar, Novelty, Reached, Visit};
 use crate::observed::Observed;
 use crate::recipe::Point;
 use crate::seeds::SEVERAL_UNTIL;
@@ -81,7 +81,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                 if is_new {
                     observed.new_points.push((depth, (*key).into()));
                 }
-                let is_rare = archive.cells()[cell as usize].runs() <= self.finds_per_point;
+                let is_rare = archive.cell(cell).runs() <= self.finds_per_point;
                 if is_new || (is_rare && depth <= SEVERAL_UNTIL) {
                     observed.rare_points.push((depth, (*key).into()));
                 }
@@ -91,15 +91,15 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                     observed.exemplars.push((cell, exemplar));
                 }
                 if self.climbed_lenses.checked_shr(key.lens.into()).is_some_and(|set| set & 1 != 0) {
-                    observed.reached.push(Reached { rung: Rung { cell, exemplar }, is_new });
+                    observed.reached.push(Reached { visit: Visit { cell, exemplar }, is_new });
                 }
             }
         }
         debug_assert!(keys.as_slice().is_empty(), "each key belongs to a step");
         // A failing execution is not kept, so no climb can go on from it.
-        let is_kept = *exit == ExitKind::Ok;
+        let can_be_kept = *exit == ExitKind::Ok;
         observed.has_climbed = with_climber(state, |climber, archive| {
-            climber.take(&observed.reached, input.climbs, is_kept, archive)
+            climber.observe(&observed.reached, input.climbs, can_be_kept, archive)
         })?;
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use super::metadata::impl_metadata;
 use crate::archive::Exemplar;
-use crate::climb::Attempt;
+use crate::hill_climbing::Attempt;
 use misrule_models::predicates::Holding;
 use misrule_world::FacetId;
 

@@ -22,9 +22,9 @@ impl Exemplar {
     pub(crate) const TURN_STEPS: u32 = 800;
 }
 
-/// A state in which a cell was reached.
+/// A cell, and a state in which an execution has reached it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Rung {
+pub(crate) struct Visit {
     pub(crate) cell: u32,
     pub(crate) exemplar: Exemplar,
 }
@@ -32,16 +32,16 @@ pub(crate) struct Rung {
 /// A cell that an execution has reached.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reached {
-    pub(crate) rung: Rung,
+    pub(crate) visit: Visit,
     pub(crate) is_new: bool,
 }
 
-/// The way to a cell.
+/// How a cell was first reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Ascent {
+pub(crate) struct Discovery {
     /// The code of the cell in its facet that the execution had reached just before.
-    pub(crate) below: Option<u64>,
-    /// How many new cells in a row a climb has found on that way, including this one.
+    pub(crate) predecessor: Option<u64>,
+    /// How many cells of its chain of predecessors the climber has found, including this one.
     pub(crate) streak: u32,
 }
 
@@ -56,10 +56,9 @@ pub struct Cell {
     pub(super) spent: u64,
     /// How many branches have started from it.
     pub(crate) branches: u64,
-    /// The cost of climbing from it and from the points below it, in steps.
+    /// The cost of the climber's branches while it was their objective, in steps.
     pub(crate) climbed: u64,
-    /// How it was first reached.
-    pub(crate) ascent: Ascent,
+    pub(crate) discovery: Discovery,
     /// The roots of the executions that reached it, hashed to one bit each.
     pub(super) roots: u128,
     pub(super) exemplars: Vec<Exemplar>,

@@ -86,7 +86,7 @@ impl Archive {
             let Some(at) = self.find_or_add(change.as_key()) else { continue };
             let cell = &mut self.cells[at as usize];
             if cell.runs == 0 {
-                cell.ascent = change.ascent;
+                cell.discovery = change.discovery;
             }
             cell.climbed += change.climbed;
             cell.runs += change.runs;

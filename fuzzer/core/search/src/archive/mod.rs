@@ -4,7 +4,7 @@ mod cell;
 mod delta;
 
 pub use cell::Cell;
-pub(crate) use cell::{Ascent, Exemplar, Reached, Rung};
+pub(crate) use cell::{Discovery, Exemplar, Reached, Visit};
 pub(crate) use delta::ArchiveDelta;
 
 use crate::recipe::{Point, Recipe};
@@ -146,8 +146,8 @@ impl Archive {
         self.cells[cell as usize].climbed += u64::from(cost);
     }
 
-    pub(crate) fn set_ascent(&mut self, cell: u32, ascent: Ascent) {
-        self.cells[cell as usize].ascent = ascent;
+    pub(crate) fn set_discovery(&mut self, cell: u32, discovery: Discovery) {
+        self.cells[cell as usize].discovery = discovery;
     }
 
     /// The position of a key's cell.
@@ -205,6 +205,11 @@ impl Archive {
     /// All cells, in the order in which they were found.
     pub fn cells(&self) -> &[Cell] {
         &self.cells
+    }
+
+    /// The cell at a position of [`cells`](Self::cells).
+    pub(crate) fn cell(&self, at: u32) -> &Cell {
+        &self.cells[at as usize]
     }
 
     /// How many lenses the archive was made for.

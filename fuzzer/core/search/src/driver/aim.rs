@@ -1,25 +1,39 @@
 //! Takes the choices that the next stage of a scenario names, and avoids those that it forbids.
+//!
+//! No measurement of the constants below is on record.
 
 use super::Driver;
-use misrule_engine::sampler::{draw_crash_point, draw_failing_operation, small};
+use misrule_engine::sampler::{Chance, draw_crash_point, draw_failing_operation, small};
 use misrule_engine::{draw_outcome, draw_power_loss, tactics_of};
 use misrule_world::scenario::{Subject, Wanted};
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, On, Run, Vocabulary, bits};
 
 /// The sampler may insist on a forbidden choice. After this many draws it gets its way.
-const VETOES_MAX: u32 = 12;
+const REDRAWS_MAX: u32 = 12;
+/// An answer, a crash point or a failpoint takes effect only some steps after its choice. So the next aimed
+/// choice waits for this many steps, plus a random number of at most [`COOLDOWN_BITS`] bits, unless the stage
+/// matches sooner.
+const COOLDOWN_MIN: u32 = 3;
+const COOLDOWN_BITS: u32 = 4;
+/// Nothing says how many disk operations a node's next call has. The guess is a power of two, from 2 up to 2
+/// to this power.
+const GUESSED_WRITES_BITS: u32 = 5;
+/// A stage's crash comes inside a call and not between two, since it does not say which it means.
+const CRASH_IN_CALL: Chance = Chance::of(1, 4);
 
 #[derive(Clone, Debug)]
 pub(super) struct Aim {
+    /// It takes the choice in one of this many steps.
     pub(super) one_in: u32,
-    /// The stages that had matched at the last aimed choice, and the step up to which that choice may still
-    /// take effect.
-    pub(super) pending: (usize, u32),
+    /// The stages that had matched at the last aimed choice.
+    matched: usize,
+    /// The step up to which that choice may still take effect.
+    cooldown_until: u32,
 }
 
 impl Aim {
     pub(super) fn new(one_in: u32) -> Self {
-        Self { one_in, pending: (0, 0) }
+        Self { one_in, matched: 0, cooldown_until: 0 }
     }
 }
 
@@ -29,22 +43,21 @@ impl Driver {
         let enabled = run.enabled();
         let Some((aim, matcher)) = self.aim.clone().zip(enabled.scenario()) else { return };
         let now = enabled.last().number;
-        let is_pending = aim.pending.0 == matcher.matched() && now < aim.pending.1;
+        let is_pending = aim.matched == matcher.matched() && now < aim.cooldown_until;
         if is_pending || !self.rng.chance(1, aim.one_in) {
             return;
         }
         let count = matcher.wanted().count() as u32;
         let Some(wanted) = matcher.wanted().nth(self.rng.below(count) as usize) else { return };
-        self.bring_about(wanted, run);
+        self.script_event(wanted, run);
         if !self.script.is_empty() {
-            // An answer, a crash point or a failpoint needs further steps.
-            let pending = (matcher.matched(), now + 3 + small(4, &mut self.rng));
-            self.aim = Some(Aim { pending, ..aim });
+            let cooldown_until = now + COOLDOWN_MIN + small(COOLDOWN_BITS, &mut self.rng);
+            self.aim = Some(Aim { matched: matcher.matched(), cooldown_until, ..aim });
         }
     }
 
     /// Adds the choices for an event to the script, if it is a choice, and is enabled.
-    fn bring_about(&mut self, wanted: Wanted<'_>, run: &dyn Run) {
+    fn script_event(&mut self, wanted: Wanted<'_>, run: &dyn Run) {
         let enabled = run.enabled();
         let vocabulary = run.vocabulary();
         let nodes = wanted.nodes & enabled.all_nodes();
@@ -103,8 +116,7 @@ impl Driver {
         let at = usize::from(node);
         let set =
             |names: &[&str], name: &Option<String>| named(names.iter().copied().map(Some), name.as_deref());
-        // Nothing says how many disk operations the next call has.
-        let writes = u32::from(enabled.changes[at]).max(2 << rng.below(5));
+        let writes = u32::from(enabled.changes[at]).max(2 << rng.below(GUESSED_WRITES_BITS));
         let peer = rng.bit_of(wanted.peers & enabled.all_nodes() & !(1 << node));
         let (kind, name) = match wanted.subject {
             Subject::Choice(kind, name) => (*kind, name),
@@ -123,7 +135,7 @@ impl Driver {
                 Some(Choice::Local { node, step })
             }
             ChoiceKind::Crash if !enabled.may_crash(node) => None,
-            ChoiceKind::Crash if enabled.totals.writes > 0 && rng.chance(1, 4) => {
+            ChoiceKind::Crash if enabled.totals.writes > 0 && CRASH_IN_CALL.hits(rng) => {
                 Some(draw_crash_point(node, writes, enabled, rng))
             }
             ChoiceKind::Crash => Some(draw_power_loss(node, enabled, rng)),
@@ -150,7 +162,7 @@ fn named<'a>(names: impl Iterator<Item = Option<&'a str>>, wanted: Option<&str>)
 
 /// Draws until the next stage does not forbid the choice.
 pub(super) fn unless_forbidden(draw: &mut dyn FnMut() -> Option<Choice>, run: &dyn Run) -> Option<Choice> {
-    for _ in 0..VETOES_MAX {
+    for _ in 0..REDRAWS_MAX {
         let choice = draw()?;
         if !is_forbidden(choice, run) {
             return Some(choice);

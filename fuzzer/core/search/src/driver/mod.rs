@@ -2,9 +2,9 @@
 
 mod actions;
 mod aim;
-mod patience;
 #[cfg(test)]
 mod role_tests;
+mod stall;
 mod tries;
 
 use crate::archive::Archive;
@@ -14,14 +14,15 @@ use aim::Aim;
 use misrule_engine::sampler::{self, DiskStats, Sampler};
 use misrule_engine::{ChoiceGenerator, Chooser, Fitter, draw_argument};
 use misrule_world::{Argument, Choice, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run};
-use patience::Patience;
+use stall::StallLimit;
 use std::collections::VecDeque;
-use tries::Trying;
+use tries::ShortTry;
 
-/// An execution ends after this many drawn choices in a row that could not apply.
+/// An execution ends after this many drawn choices in a row that could not apply. The limit only keeps a
+/// world in which nothing can happen from looping.
 const MISSES_MAX: u32 = 1_000;
 
-/// After this many, only the sampler draws.
+/// After this many, only the sampler draws, because a try or a scenario may insist on such a choice.
 const STEERED_MISSES_MAX: u32 = 16;
 
 /// Produces the choices of successive recipes. A recipe's mutations come first, and then the sampler takes
@@ -38,10 +39,10 @@ pub(crate) struct Driver {
     /// The remaining actions. They wait for `trigger`.
     planned: VecDeque<Planned>,
     trigger: Trigger,
-    /// Set while short tries take the place of the sampler.
-    trying: Option<Trying>,
+    /// Set while a short try takes the place of the sampler.
+    short_try: Option<ShortTry>,
     aim: Option<Aim>,
-    patience: Option<Patience>,
+    stall_limit: Option<StallLimit>,
     /// The number of the last step that it has seen.
     step: u32,
     /// Choices drawn since that step. The world applied none of them.
@@ -59,9 +60,9 @@ impl Driver {
             seed: None,
             planned: VecDeque::new(),
             trigger: Trigger::Node(0),
-            trying: None,
+            short_try: None,
             aim: None,
-            patience: None,
+            stall_limit: None,
             step: 0,
             misses: 0,
         }
@@ -78,9 +79,9 @@ impl Driver {
         self.script.clear();
         self.seed = None;
         self.planned.clear();
-        self.trying = None;
+        self.short_try = None;
         self.aim = None;
-        self.patience = None;
+        self.stall_limit = None;
         self.misses = 0;
         let Self { sampler, generator, rng, .. } = self;
         match &recipe.origin {
@@ -103,9 +104,11 @@ impl Driver {
                     self.trigger = *trigger;
                     self.planned.extend(planned);
                 }
-                Mutation::Try(node, position) => self.trying = Some(Trying::new(*node, *position, enabled)),
+                Mutation::Try(node, position) => {
+                    self.short_try = Some(ShortTry::new(*node, *position, enabled));
+                }
                 Mutation::Aim(one_in) => self.aim = Some(Aim::new(*one_in)),
-                Mutation::Patience(steps) => self.patience = Some(Patience::new(*steps, enabled)),
+                Mutation::StallLimit(steps) => self.stall_limit = Some(StallLimit::new(*steps, enabled)),
             }
         }
     }
@@ -132,11 +135,11 @@ impl Driver {
             return fitter.next(&seed.script, enabled);
         }
         let is_busy = !self.script.is_empty() || self.repeats_timer(enabled);
-        if self.patience.as_mut().is_some_and(|it| it.is_over(is_busy, enabled, &mut self.rng)) {
+        if self.stall_limit.as_mut().is_some_and(|it| it.is_over(is_busy, enabled, &mut self.rng)) {
             return None;
         }
         if self.script.is_empty() && self.misses < STEERED_MISSES_MAX {
-            if self.trying.is_some() { self.go_on_trying(run) } else { self.aim_at_stage(run) }
+            if self.short_try.is_some() { self.continue_try(run) } else { self.aim_at_stage(run) }
         }
         while self.script.is_empty()
             && let Some((node, kind)) = self.due(run)
@@ -144,7 +147,7 @@ impl Driver {
             self.act(node, kind, enabled);
         }
         if let Some(choice) = self.scripted(enabled) {
-            self.misses += u32::from(self.trying.is_some() || self.aim.is_some());
+            self.misses += u32::from(self.short_try.is_some() || self.aim.is_some());
             return Some(choice);
         }
         self.misses += 1;

@@ -1,15 +1,19 @@
-//! Ends a branch of a climb as soon as it has failed.
+//! Ends a branch of the climber once it stops making progress.
 
-use misrule_engine::sampler::one_of;
+use misrule_engine::sampler::{Chance, one_of};
 use misrule_engine::tactics_of;
 use misrule_world::scenario::Matcher;
 use misrule_world::{Enabled, Rng};
 
-/// How many steps a branch runs after the last stage of a scenario, to let a failure show.
+/// How many steps a branch runs after the last stage of a scenario, to let a failure show. Nothing tells how
+/// long that takes, so each branch draws one of these.
 const AFTER_LAST_STAGE: [u32; 4] = [8, 32, 128, 512];
+/// A branch ends at a step that has left the states of a counterexample. A few go on, because the code may
+/// pass through a state that the model lacks.
+const END_IF_ASTRAY: Chance = Chance::of(3, 4);
 
 #[derive(Clone, Debug)]
-pub(super) struct Patience {
+pub(super) struct StallLimit {
     /// The steps that each further stage may take.
     steps: u32,
     /// The number of the step with which the branch ends.
@@ -19,7 +23,7 @@ pub(super) struct Patience {
     has_completed: bool,
 }
 
-impl Patience {
+impl StallLimit {
     pub(super) fn new(steps: u32, enabled: &Enabled) -> Self {
         let matched = enabled.scenario().map_or(0, Matcher::matched);
         Self { steps, until: enabled.last().number + steps, matched, has_completed: false }
@@ -37,8 +41,7 @@ impl Patience {
                 self.has_completed = true;
             }
             Some(matcher) if matcher.matched() < self.matched => return true,
-            // The code may pass through a state that the model lacks, so a few branches go on.
-            Some(matcher) if matcher.is_astray() && now > 0 && rng.chance(3, 4) => return true,
+            Some(matcher) if matcher.is_astray() && now > 0 && END_IF_ASTRAY.hits(rng) => return true,
             Some(matcher) if matcher.matched() > self.matched && !self.has_completed => {
                 self.matched = matcher.matched();
                 self.until = now + self.steps;
