@@ -1,27 +1,18 @@
-//! The binary form of worker frames, journals and checkpoints: bincode, which no other module names.
+//! The binary form of worker frames, journals and checkpoints: postcard, which no other module names.
 //!
 //! Only the executable that wrote the bytes reads them, so the form may change with any build. Files that
 //! people keep are text.
 
-use bincode::config::{self, Config};
 use misrule_world::with_names;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-
-/// A damaged length must not ask for more memory than this.
-const BYTES_MAX: usize = 1 << 31;
-
-const fn config() -> impl Config {
-    config::standard().with_limit::<BYTES_MAX>()
-}
 
 /// The bytes of a value.
 ///
 /// # Panics
 /// If the type has no binary form, such as a sequence of unknown length: a bug of misrule.
 pub fn encode(value: &impl Serialize) -> Vec<u8> {
-    with_names(|| bincode::serde::encode_to_vec(value, config()))
-        .unwrap_or_else(|error| panic!("cannot encode: {error}"))
+    with_names(|| postcard::to_vec(value)).unwrap_or_else(|error| panic!("cannot encode: {error}"))
 }
 
 /// Decodes a value. `None` if the bytes are damaged, or some are left over.
@@ -30,9 +21,10 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 }
 
 /// The value at the start of `bytes`, and the bytes after it.
+///
+/// A damaged length asks for no memory, because postcard reserves none for more items than it has bytes left.
 pub fn take<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
-    let (value, length) = with_names(|| bincode::serde::borrow_decode_from_slice(bytes, config())).ok()?;
-    Some((value, &bytes[length..]))
+    with_names(|| postcard::take_from_bytes(bytes)).ok()
 }
 
 /// A large value that travels with every task. Generic code is compiled into the crate that calls it, and the
@@ -95,6 +87,7 @@ pub(crate) mod packed {
 mod tests {
     use super::{decode, encode};
     use misrule_world::Rng;
+    use rustc_hash::FxHashMap;
 
     type Value = (Vec<u64>, Option<String>);
 
@@ -112,7 +105,15 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_length_is_refused() {
-        assert_eq!(decode::<String>(&encode(&(u64::MAX >> 1))), None);
+    fn a_damaged_length_is_refused_and_reserves_no_memory() {
+        for length in [1 << 30, u64::MAX >> 1, u64::MAX] {
+            let bytes = encode(&(length, "a few bytes"));
+            let allocated = allocation_counter::measure(|| {
+                assert_eq!(decode::<String>(&bytes), None);
+                assert_eq!(decode::<Vec<u64>>(&bytes), None);
+                assert_eq!(decode::<FxHashMap<u8, u64>>(&bytes), None);
+            });
+            assert!(allocated.bytes_max < 1_000, "{allocated:?}");
+        }
     }
 }
