@@ -6,6 +6,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+/// Between two samples, the number of executions grows by one part in this many. So even a long campaign has
+/// only about a hundred.
+const SAMPLE_GROWTH_ONE_IN: u64 = 5;
+
 /// A coverage point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Point {
@@ -54,13 +58,12 @@ pub struct FacetKeys {
     pub executions: Vec<u64>,
 }
 
-/// Adds a sample if it is the `last`, or if the number of executions has grown by a fifth. So even a long
-/// campaign has only about a hundred.
+/// Adds a sample if it is the `last`, or if enough executions have run since the one before.
 pub(crate) fn sample(samples: &mut Vec<Sample>, now: Sample, last: bool) {
     let before = samples.last().map_or(0, |sample| sample.executions);
     // A resumed campaign reads stored results without their times, so keep the time from going backward.
     let elapsed = samples.last().map_or(now.elapsed, |sample| sample.elapsed.max(now.elapsed));
-    let is_due = last || now.executions >= before + before / 5;
+    let is_due = last || now.executions >= before + before / SAMPLE_GROWTH_ONE_IN;
     if now.executions > before && is_due {
         samples.push(Sample { elapsed, ..now });
     }

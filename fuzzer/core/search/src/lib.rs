@@ -7,6 +7,10 @@
 //! [`Job::run`] runs one task in `running`. For each execution, `afl` asks a [`Strategy`] for a [`Plan`],
 //! runs it, and adds its coverage to the [`Archive`].
 //!
+//! The search was tuned as a whole, on the tuning half of `benches/search`, where `parts.toml` measures what
+//! its parts add. The comment of a constant says what it is for. Unless it also names a measurement or a
+//! paper, none is on record for that value alone.
+//!
 //! | word | meaning |
 //! | --- | --- |
 //! | key | a coverage point, as a lens or a signal reports it after a step |

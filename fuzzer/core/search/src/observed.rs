@@ -110,6 +110,7 @@ pub(crate) struct KeyedStep {
 /// A strategy that receives each step's keys, and the archive that it may read.
 type Listener<'a> = (&'a RefCell<Box<dyn Strategy>>, &'a Archive);
 
+/// The slots of a recorder's cache of keys. Each execution clears them, so they are few.
 const RECENT: usize = 256;
 
 /// Records the keys of an execution's steps.

@@ -40,7 +40,6 @@ pub struct RecoverySummary {
     /// Recoveries in which the core did not behave as the policy promises.
     pub stalled: u64,
     /// Recoveries that reached a limit, although the core may only have needed more time.
-    #[serde(default)]
     pub inconclusive: u64,
 }
 

@@ -1,6 +1,26 @@
 //! Who can talk to whom in a round.
 
+use super::tuning::{Chance, one_of};
 use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng};
+
+/// A partition around one node breaks only the links on which messages wait. Each further link would take
+/// one step to cut and one to heal.
+const ONLY_BUSY_LINKS: Chance = Chance::of(3, 4);
+/// A bare majority leaves out the actor's rival. The rest keeps the other majorities within reach.
+const EXCLUDE_RIVAL: Chance = Chance::of(15, 16);
+
+#[derive(Clone, Copy)]
+enum Partition {
+    OneLink,
+    TwoGroups,
+    OneNode,
+}
+
+/// The shapes of an arbitrary partition. One that is listed twice is twice as likely.
+const PARTITIONS: [Partition; 4] =
+    [Partition::OneLink, Partition::TwoGroups, Partition::OneNode, Partition::OneNode];
+/// Whether a severed link breaks forward, and whether backward. Half of the time it breaks in both directions.
+const SEVERED_DIRECTIONS: [(bool, bool); 4] = [(false, true), (true, false), (true, true), (true, true)];
 
 /// The desired state of the links. It lasts until a later round draws another.
 #[derive(Clone, Debug, Default)]
@@ -27,20 +47,20 @@ impl Connections {
     pub fn break_any(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let nodes = u32::from(enabled.nodes);
         let node = rng.below(nodes);
-        match rng.below(4) {
-            0 if nodes > 1 => {
+        match one_of(PARTITIONS, rng) {
+            Partition::OneLink if nodes > 1 => {
                 let other = (node + 1 + rng.below(nodes - 1)) % nodes;
                 self.broken[enabled.link(node as NodeId, other as NodeId)] = true;
             }
-            1 => self.separate(rng.next(), enabled),
-            _ => self.separate(1 << node, enabled),
+            Partition::TwoGroups => self.separate(rng.next(), enabled),
+            Partition::OneLink | Partition::OneNode => self.separate(1 << node, enabled),
         }
     }
 
     /// Breaks the links of a node on which messages wait, or now and then all its links.
     pub(super) fn break_around(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
         self.separate(1 << node, enabled);
-        if rng.chance(3, 4) {
+        if ONLY_BUSY_LINKS.hits(rng) {
             self.broken
                 .iter_mut()
                 .zip(enabled.links.all())
@@ -56,7 +76,7 @@ impl Connections {
         if nodes < 3 {
             return self.break_any(enabled, rng);
         }
-        let excluded = u64::from(rng.chance(15, 16)) << rival;
+        let excluded = u64::from(EXCLUDE_RIVAL.hits(rng)) << rival;
         let mut group = 1_u64 << actor;
         while group.count_ones() <= nodes / 2 {
             group |= (1 << rng.below(nodes)) & !excluded;
@@ -75,9 +95,9 @@ impl Connections {
 
     /// Breaks the link between two nodes, in one direction or both.
     pub fn sever(&mut self, a: NodeId, b: NodeId, enabled: &Enabled, rng: &mut Rng) {
-        let kept = rng.below(4);
-        self.broken[enabled.link(a, b)] = kept != 0;
-        self.broken[enabled.link(b, a)] = kept != 1;
+        let (forward, backward) = one_of(SEVERED_DIRECTIONS, rng);
+        self.broken[enabled.link(a, b)] = forward;
+        self.broken[enabled.link(b, a)] = backward;
     }
 
     /// Breaks the links between the nodes of a bit set and all others, and opens the rest.

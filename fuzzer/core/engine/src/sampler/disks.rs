@@ -7,9 +7,29 @@
 //!
 //! It learns from the world's `Totals`, so adapters need to declare nothing.
 
+use super::tuning::Chance;
 use crate::draw::disk::{draw_keep, draw_outcome};
 use misrule_world::{Choice, DiskEvents, Enabled, Keep, NodeId, Rng};
 use serde::{Deserialize, Serialize};
+
+/// A call gets a fault for sure if the square of its disk operations reaches this. The square stands for the
+/// pairs of operations whose order a crash can expose.
+const CERTAIN_PAIRS: u32 = 32;
+/// A start counts as at least this many operations, because it reads the disk even if it writes nothing.
+const START_OPERATIONS_MIN: u32 = 3;
+/// A fault inside a call is a disk error, if the contract has any. Otherwise it is a crash point.
+const DISK_ERROR: Chance = Chance::of(1, 2);
+/// A crash point in a call that sends before it syncs lets those messages out. In any other call, an ordinary
+/// crash point leads to the same state.
+const KEEP_SENT: Chance = Chance::of(1, 2);
+/// A crash point lies before the first operation. That leaves the same disk as a crash before the call.
+const BEFORE_FIRST_OPERATION: Chance = Chance::of(1, 16);
+/// A crash keeps a prefix of the unsynced records, as a log does, if the target has no files.
+const KEEP_PREFIX: Chance = Chance::of(3, 4);
+/// Any other crash decides about at most this many unsynced writes.
+const UNSYNCED_MAX: u32 = 64;
+/// A write to a file may span several blocks. The guess is a power of two, with an exponent below this.
+const BLOCKS_PER_WRITE_BITS: u32 = 4;
 
 /// The sampler's statistics on the disk operations of each kind of call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -59,8 +79,7 @@ impl DiskStats {
         known.map_or(0, |(_, operations)| u32::from(*operations))
     }
 
-    /// Proposes a fault inside the call. The chance grows with the pairs of operations whose order a crash
-    /// can expose: it is 1/32 for one operation, and 1 for six or more.
+    /// Proposes a fault inside the call. The chance is 1/32 for one operation, and 1 for six or more.
     pub(crate) fn fault(
         &self,
         call: Choice,
@@ -68,13 +87,12 @@ impl DiskStats {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        // A start reads the disk, even if it writes nothing.
-        let least = if enabled.is_up(node) { 0 } else { 3 };
+        let least = if enabled.is_up(node) { 0 } else { START_OPERATIONS_MIN };
         let operations = self.operations(call).max(least);
-        if !rng.chance(operations * operations, 32) {
+        if !rng.chance(operations * operations, CERTAIN_PAIRS) {
             return None;
         }
-        if rng.chance(1, 2)
+        if DISK_ERROR.hits(rng)
             && let Some(outcome) = draw_outcome(enabled, rng)
         {
             return Some(Choice::Disk { node, outcome, at: draw_failing_operation(operations, rng) });
@@ -82,8 +100,7 @@ impl DiskStats {
         if !may_stop(node, enabled) {
             return None;
         }
-        // In any other call, an ordinary crash point leads to the same state.
-        if self.early_senders.contains(&input_kind(call)) && rng.chance(1, 2) {
+        if self.early_senders.contains(&input_kind(call)) && KEEP_SENT.hits(rng) {
             return Some(Choice::CrashAt { node, at: rng.below(operations) as u16, keep: Keep::SENT });
         }
         Some(draw_crash_point(node, operations, enabled, rng))
@@ -97,15 +114,12 @@ pub(super) fn may_stop(node: NodeId, enabled: &Enabled) -> bool {
 
 /// Draws a crash point in a call that has about this many disk operations.
 pub fn draw_crash_point(node: NodeId, operations: u32, enabled: &Enabled, rng: &mut Rng) -> Choice {
-    // A crash before the first operation leaves the same disk as one before the call.
-    let at = if rng.chance(1, 16) { 0 } else { 1 + rng.below(operations) };
+    let at = if BEFORE_FIRST_OPERATION.hits(rng) { 0 } else { 1 + rng.below(operations) };
     let units = u32::from(enabled.unsynced[usize::from(node)]) + at;
-    let keep = if enabled.files == 0 && rng.chance(3, 4) {
-        // A log keeps a prefix of its records.
+    let keep = if enabled.files == 0 && KEEP_PREFIX.hits(rng) {
         Keep::prefix(rng.below(units + 1) as u16)
     } else {
-        // A write to a file may span several blocks.
-        draw_keep((1 + units.min(64)) << rng.below(4), rng)
+        draw_keep((1 + units.min(UNSYNCED_MAX)) << rng.below(BLOCKS_PER_WRITE_BITS), rng)
     };
     Choice::CrashAt { node, at: at as u16, keep }
 }

@@ -2,6 +2,9 @@
 //!
 //! `rounds` is the sampler for systems whose timers the world fires. A system with a clock of its own
 //! [brings its sampler](crate::Tactics::sampler), and builds it from the parts that this module exports.
+//!
+//! `rounds` was tuned as a whole, on the tuning half of `benches/search`. The comment of a constant says what
+//! it is for. Unless it also names a measurement, none is on record for that value alone.
 
 mod arbitrary;
 mod connections;

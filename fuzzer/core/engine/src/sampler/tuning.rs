@@ -11,6 +11,27 @@ use serde::{Deserialize, Serialize};
 const USUAL: u8 = 240;
 /// The factor of an operation that keeps the weight which the target gave it.
 const NEUTRAL: u8 = 4;
+/// A root's parameter is one of `USUAL + EXTREME` bytes, so one in 61 is extreme. A mutation draws any byte,
+/// so there it is one in 16.
+const EXTREME: u32 = 4;
+/// The factors that an operation's weight can get: off, a quarter, unchanged, or up to 16 times as much.
+const FACTORS: [u8; 8] = [0, 1, NEUTRAL, NEUTRAL, 8, 16, 32, 64];
+/// The parts of the values that a mutation may redraw. Nothing tells how many of them made a state rare.
+const MUTATED_PARTS: [Chance; 4] = [Chance::of(1, 8), Chance::of(1, 4), Chance::of(1, 2), Chance::of(1, 1)];
+
+/// How a root weights the operations.
+#[derive(Clone, Copy)]
+enum Weights {
+    OfTarget,
+    /// Each operation is off, or has the target's weight, as in swarm testing.
+    Subset,
+    /// Each has one of the [`FACTORS`].
+    Scaled,
+}
+
+/// Half of the roots change the weights, because a frequent operation can hide a bug by undoing the state that
+/// the bug needs.
+const WEIGHTS: [Weights; 4] = [Weights::OfTarget, Weights::OfTarget, Weights::Subset, Weights::Scaled];
 
 /// The parameters of a sampler. No fixed rates suit all bugs, so each root draws its own tuning, and LibAFL
 /// mutates the tunings that reached rare states.
@@ -25,25 +46,24 @@ pub struct Tuning {
 impl Tuning {
     /// Random parameters for a root.
     pub fn draw(rng: &mut Rng) -> Self {
-        let parameters = std::array::from_fn(|_| rng.below(u32::from(USUAL) + 4) as u8);
-        // A frequent operation can hide a bug by undoing the state that the bug needs.
-        let operations = match rng.below(4) {
-            0 | 1 => [NEUTRAL; 32],
-            2 => std::array::from_fn(|_| one_of([0, NEUTRAL], rng)),
-            _ => std::array::from_fn(|_| draw_factor(rng)),
+        let parameters = std::array::from_fn(|_| rng.below(u32::from(USUAL) + EXTREME) as u8);
+        let operations = match one_of(WEIGHTS, rng) {
+            Weights::OfTarget => [NEUTRAL; 32],
+            Weights::Subset => std::array::from_fn(|_| one_of([0, NEUTRAL], rng)),
+            Weights::Scaled => std::array::from_fn(|_| one_of(FACTORS, rng)),
         };
         Self { parameters, operations }
     }
 
     /// Redraws a part of the values. Extreme ones are likelier than in a fresh draw.
     pub fn mutate(&mut self, rng: &mut Rng) {
-        let eighths = one_of([1, 2, 4, 8], rng);
+        let redraw = one_of(MUTATED_PARTS, rng);
         for (parameter, factor) in self.parameters.iter_mut().zip(&mut self.operations) {
-            if rng.chance(eighths, 8) {
+            if redraw.hits(rng) {
                 *parameter = rng.next() as u8;
             }
-            if rng.chance(eighths, 8) {
-                *factor = draw_factor(rng);
+            if redraw.hits(rng) {
+                *factor = one_of(FACTORS, rng);
             }
         }
     }
@@ -66,10 +86,6 @@ impl Tuning {
     pub fn factor(&self, operation: u8) -> u32 {
         self.operations[usize::from(operation) % self.operations.len()].into()
     }
-}
-
-fn draw_factor(rng: &mut Rng) -> u8 {
-    one_of([0, 1, NEUTRAL, NEUTRAL, 8, 16, 32, 64], rng)
 }
 
 /// A probability, in 64ths.

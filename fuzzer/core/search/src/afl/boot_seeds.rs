@@ -5,7 +5,8 @@ use crate::observed::Observed;
 use misrule_engine::Copier;
 use misrule_world::mix;
 
-/// A task moves on to the next seed once its roots have done this many times the work of a boot.
+/// A task moves on to the next seed once its roots have done this many times the work of a boot. So boots
+/// take about a seventh of the work of roots.
 const WORK_PER_BOOT: u64 = 6;
 
 /// One sequence serves all tasks of a campaign. Each generation begins one seed later, and its shards begin

@@ -7,7 +7,7 @@ use crate::archive::Exemplar;
 use crate::hill_climbing::{Attempt, draw_aim};
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
 use crate::strategy::Part;
-use misrule_engine::sampler::{one_of, small};
+use misrule_engine::sampler::{Chance, one_of, small};
 use misrule_world::{Rng, mix};
 
 /// The mutators with their names, in the order in which they apply.
@@ -22,14 +22,34 @@ pub(super) const BRANCHING: [(&str, Branching); 7] = [
 ];
 
 /// How many steps a branch runs past the cell's step. Short branches of one snapshot share all state that
-/// changes slowly, such as the logs, this many of them test little more than one does.
+/// changes slowly, such as the logs, so many of them test little more than one does.
 const LENGTHS: [u32; 8] = [64, 128, 128, 256, 256, 512, 512, 1_024];
 /// The same for a branch that may interrupt a write. A bad recovery mostly shows at the restart.
 const LENGTHS_AT_WRITES: [u32; 8] = [8, 8, 8, 8, 32, 128, 256, 512];
-/// The same without snapshots.
+/// The same without snapshots. `extend` lengthens those that follow a long replay.
 const LENGTHS_OF_REPLAYS: [u32; 8] = [32, 32, 64, 64, 128, 256, 256, 512];
 /// The length in `frontier-without-suffixes`.
 const ONLY_LENGTH: u32 = 128;
+
+/// The weights of the places where a branch starts. [`Place::JustBefore`] has one for each disk operation of
+/// the cell's step, because a call with many can be cut short in many places.
+const AFTER_WEIGHT: u32 = 3;
+const EARLIER_WEIGHT: u32 = 2;
+const JUST_BEFORE_WEIGHT_MAX: u32 = 8;
+/// An earlier start goes back at least this far. One step back is [`Place::JustBefore`].
+const EARLIER_STEPS_MIN: u32 = 2;
+/// A turn of the growth facet only continues its execution. A size, such as the number of answered requests,
+/// grows only if nothing disturbs it.
+const CONTINUE_GROWTH: Chance = Chance::of(1, 2);
+/// A branch mutates the sampler's parameters. The others keep those that led to the cell.
+const RETUNE: Chance = Chance::of(3, 4);
+/// A branch with a fault in the code takes no action, which leaves the fault's own consequences undisturbed.
+const ONLY_FAULT_IN_CODE: Chance = Chance::of(1, 2);
+/// A branch from an earlier start takes actions, once a step like the cell's comes. That may be at another
+/// time or node.
+const ACT_AFTER_EARLIER_START: Chance = Chance::of(1, 2);
+/// One more random action follows, so a branch has two on average.
+const ANOTHER_ACTION: Chance = Chance::of(1, 2);
 
 /// Makes the input a branch from just after the cell's step, from just before it if it writes, or from 2 to
 /// 129 steps earlier.
@@ -85,15 +105,15 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     }
     // All branches of a turn draw the same place, so they share one snapshot.
     let mut rng = Rng::new(cx.turn.seed);
-    // A size, such as the number of answered requests, grows only if the execution continues undisturbed.
-    if Some(cx.turn.facet) == cx.settings.growth && rng.chance(1, 2) {
+    if Some(cx.turn.facet) == cx.settings.growth && CONTINUE_GROWTH.hits(&mut rng) {
         return (Place::Onward, 0);
     }
-    // A call with many disk operations can be cut short in many places, so it gets more turns.
-    let just_before = u32::from(cx.turn.exemplar.event.writes).min(8);
-    match rng.below(5 + just_before) {
-        0..3 => (Place::After, 0),
-        3..5 => (Place::Earlier, 2 + small(cx.settings.numbers.rewind_bits, &mut rng)),
+    let just_before = u32::from(cx.turn.exemplar.event.writes).min(JUST_BEFORE_WEIGHT_MAX);
+    match rng.below(AFTER_WEIGHT + EARLIER_WEIGHT + just_before) {
+        ..AFTER_WEIGHT => (Place::After, 0),
+        drawn if drawn < AFTER_WEIGHT + EARLIER_WEIGHT => {
+            (Place::Earlier, EARLIER_STEPS_MIN + small(cx.settings.numbers.rewind_bits, &mut rng))
+        }
         _ => (Place::JustBefore, 1),
     }
 }
@@ -111,7 +131,7 @@ fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 
 /// Mutates the sampler's parameters and the weights of operations.
 fn retune(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
-    let retunes = input.place != Place::Onward && !cx.lacks(Part::Tuning) && cx.rng.chance(3, 4);
+    let retunes = input.place != Place::Onward && !cx.lacks(Part::Tuning) && RETUNE.hits(&mut cx.rng);
     if retunes {
         input.recipe.tuning.mutate(&mut cx.rng);
         input.recipe.mutations.push(Mutation::Retune);
@@ -126,7 +146,7 @@ fn is_in_code(cx: &Context<'_>) -> bool {
 /// The code of the cell's place, or of another that its step has reached first. One step reaches dozens,
 /// and they share the snapshot.
 fn draw_place_in_code(cx: &mut Context<'_>) -> u64 {
-    let cell = |at: &u32| &cx.archive.cells()[*at as usize];
+    let cell = |at: &u32| cx.archive.cell(*at);
     let all = cx.archive.cells_of(cx.turn.facet).iter().map(cell);
     let of_step: Vec<_> = all.filter(|cell| cell.is_reached_at(cx.turn.exemplar.point)).collect();
     let drawn = of_step.get(cx.rng.below(of_step.len() as u32) as usize).copied();
@@ -152,20 +172,21 @@ fn interrupt(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 fn act(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let event = cx.turn.exemplar.event;
     let trigger = match (input.place, cx.turn.holding) {
-        _ if is_in_code(cx) && cx.rng.chance(1, 2) => None,
+        _ if is_in_code(cx) && ONLY_FAULT_IN_CODE.hits(&mut cx.rng) => None,
         (Place::Onward, _) => None,
         (Place::After, Some(holding)) => Some(Trigger::Holds(holding)),
-        // After an earlier start, the step may come at another time or node.
-        (Place::Earlier, _) => cx.rng.chance(1, 2).then_some(Trigger::Shape(event.shape)),
+        (Place::Earlier, _) => {
+            ACT_AFTER_EARLIER_START.hits(&mut cx.rng).then_some(Trigger::Shape(event.shape))
+        }
         (Place::After, None) => event.node.map(Trigger::Node),
         (Place::JustBefore, _) => event.writer.or(event.node).map(Trigger::Node),
     };
     let Some(trigger) = trigger.filter(|_| !cx.lacks(Part::Mutants)) else { return false };
     // Cells start at different kinds, because most get only a few branches.
-    let first = mix(cx.turn.cell.into()).wrapping_add(cx.archive.cells()[cx.turn.cell as usize].branches);
+    let first = mix(cx.turn.cell.into()).wrapping_add(cx.archive.cell(cx.turn.cell).branches);
     let mut planned = vec![Planned { after: 0, kind: first as u32 }];
     let gap_bits = cx.settings.numbers.action_gap_bits;
-    while cx.rng.chance(1, 2) {
+    while ANOTHER_ACTION.hits(&mut cx.rng) {
         planned.push(Planned { after: small(gap_bits, &mut cx.rng), kind: cx.rng.next() as u32 });
     }
     input.steps += planned.iter().map(|action| action.after).sum::<u32>();

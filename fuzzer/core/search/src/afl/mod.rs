@@ -62,7 +62,8 @@ pub(crate) use settings::Settings;
 /// The version of LibAFL that campaigns run on, as pinned in the workspace.
 pub const LIBAFL_VERSION: &str = "0.16.1";
 
-/// After this many combinations that were refused or too large, an execution takes the usual one.
+/// After this many combinations that were refused or too large, an execution takes the usual one. The limit
+/// only keeps the draw from looping.
 const DRAWS_MAX: usize = 64;
 
 impl_serdeany!(Archive);

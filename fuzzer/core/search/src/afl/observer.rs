@@ -15,6 +15,11 @@ use misrule_world::FacetId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
+/// Copying a state takes longer the deeper it is: about one step for this many of its depth.
+const DEPTH_PER_COPY_STEP: u32 = 4;
+/// Without snapshots, each branch of a turn replays all steps, and a turn has about this many.
+const REPLAYS_PER_TURN: u32 = 4;
+
 /// Holds the last execution. It is never serialized with content: a task runs in one process.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct RunObserver {
@@ -68,9 +73,11 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let mut keys = observed.keys.iter();
         for step in &observed.steps {
             let depth = step.number;
-            // Copying a state takes longer the deeper it is; without snapshots each of about four branches
-            // replays all steps.
-            let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(4) };
+            let price = if observed.has_snapshots {
+                depth / DEPTH_PER_COPY_STEP
+            } else {
+                depth.saturating_mul(REPLAYS_PER_TURN)
+            };
             for key in keys.by_ref().take(step.keys as usize) {
                 if self.saturated.contains(&(key.lens, key.facet)) {
                     continue;

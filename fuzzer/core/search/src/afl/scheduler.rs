@@ -13,13 +13,26 @@ use libafl::schedulers::Scheduler;
 use libafl::state::HasCorpus;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::{Handle, MatchName};
+use misrule_engine::sampler::Chance;
 use misrule_models::predicates::Holding;
 use misrule_world::{FacetId, Key, Rng, mix};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
-/// Branches from the growth facet get at most 1/N of the cost of all branches.
+/// Branches from the growth facet get at most 1/N of the cost of all branches. Each of them finds a larger
+/// size, which is rare and ever more expensive to return to.
 const GROWTH_ONE_IN: u64 = 10;
+/// Within its lens, the growth facet has 1/N of the share of the first facet.
+const GROWTH_WITHIN_LENS_ONE_IN: u64 = 3;
+/// With a goal, a turn goes to its cells. The other turns keep the rest of the coverage growing.
+const FOCUS: Chance = Chance::of(3, 4);
+/// Rarity favors both ends of a quantity. So each level below the highest halves a cell's weight, at most this
+/// often, which keeps the divisor within a `u32`.
+const HALVINGS_MAX: u32 = 30;
+/// The RNG draws only integers, so a fraction is one of this many.
+const FRACTIONS: u32 = 1 << 30;
+/// Separates this RNG from others with the same seed.
+const SALT: u64 = 1;
 
 /// Says which cells a campaign concentrates on.
 pub(crate) type Focus = Box<dyn Fn(Key) -> bool>;
@@ -51,7 +64,7 @@ impl CellScheduler {
         saturated: Vec<FacetId>,
     ) -> Self {
         Self {
-            rng: Rng::new(mix(settings.seed ^ 1)),
+            rng: Rng::new(mix(settings.seed ^ SALT)),
             observer,
             settings,
             focus,
@@ -81,10 +94,10 @@ impl CellScheduler {
     }
 
     /// A facet's cost, divided by its share within its lens. The first two facets have a share of 1, the next
-    /// two 1/2, and so on. The growth facet has 1/3, and that of quantities 1.
+    /// two 1/2, and so on. That of quantities has 1.
     fn weighted_cost(&self, facet: FacetId) -> u64 {
         let factor = match facet {
-            _ if Some(facet) == self.settings.growth => 3,
+            _ if Some(facet) == self.settings.growth => GROWTH_WITHIN_LENS_ONE_IN,
             (_, Key::QUANTITY) => 1,
             (_, number) => 1 + u64::from(number / 2),
         };
@@ -95,7 +108,7 @@ impl CellScheduler {
     fn draw(&mut self, cells: &[u32], archive: &Archive) -> Option<u32> {
         let ignores_rarity = self.settings.without == Some(Part::Picking);
         let mut total = 0.0;
-        let level = |cell: &u32| archive.cells()[*cell as usize].level();
+        let level = |cell: &u32| archive.cell(*cell).level();
         let mut highest = BTreeMap::new();
         for (quantity, level) in cells.iter().map_while(level) {
             let known = highest.entry(quantity).or_insert(level);
@@ -103,24 +116,22 @@ impl CellScheduler {
         }
         self.sums.clear();
         self.sums.extend(cells.iter().map(|cell| {
-            // Rarity favors both ends of a quantity. So each level below the highest halves the weight.
             let below = level(cell)
-                .and_then(|(quantity, level)| Some((highest.get(&quantity)? - level).min(30)))
+                .and_then(|(quantity, level)| Some((highest.get(&quantity)? - level).min(HALVINGS_MAX)))
                 .unwrap_or(0);
-            let weight = archive.cells()[*cell as usize].weight() / f64::from(1_u32 << below);
+            let weight = archive.cell(*cell).weight() / f64::from(1_u32 << below);
             total += if ignores_rarity && weight > 0.0 { 1.0 } else { weight };
             total
         }));
-        // The RNG draws only integers.
-        let drawn = total * f64::from(self.rng.below(1 << 30)) / f64::from(1 << 30);
+        let drawn = total * f64::from(self.rng.below(FRACTIONS)) / f64::from(FRACTIONS);
         let at = self.sums.partition_point(|sum| *sum <= drawn);
         cells.get(at).copied()
     }
 
-    /// With a goal, three of four turns go to its cells.
+    /// Mostly draws a cell of the campaign's goal, if it has one.
     fn draw_focused(&mut self, archive: &Archive) -> Option<u32> {
         let focus = self.focus.as_ref()?;
-        if !self.rng.chance(3, 4) {
+        if !FOCUS.hits(&mut self.rng) {
             return None;
         }
         let focused = (0..).zip(archive.cells()).filter(|(_, cell)| focus(cell.as_key()));
@@ -136,7 +147,7 @@ impl CellScheduler {
 
     fn next_turn(&mut self, archive: &Archive) -> Option<Turn> {
         let at = self.draw_focused(archive).or_else(|| self.draw_any(archive))?;
-        let cell = &archive.cells()[at as usize];
+        let cell = archive.cell(at);
         let exemplar = cell.cheapest()?;
         let key = cell.as_key();
         let holding = Holding::of(key).filter(|_| Some(key.lens) == self.settings.predicates);
@@ -147,7 +158,7 @@ impl CellScheduler {
 /// Whether the growth facet has exceeded its share. This is measured over the whole campaign, because one of
 /// its branches can outlast a task.
 fn exceeds_share(sizes: FacetId, archive: &Archive) -> bool {
-    let spent: u64 = archive.cells_of(sizes).iter().map(|cell| archive.cells()[*cell as usize].spent()).sum();
+    let spent: u64 = archive.cells_of(sizes).iter().map(|cell| archive.cell(*cell).spent()).sum();
     spent * GROWTH_ONE_IN > archive.cells().iter().map(Cell::spent).sum()
 }
 

@@ -11,7 +11,7 @@ use crate::strategy::{Mutants, Part, StrategyEntry};
 use misrule_engine::{Copier, IfDisabled, Mode, Numbers, tactics_in};
 use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
-/// Only roots that share a seed can start from copies of the same nodes.
+/// This many consecutive roots share a seed, because only those can start from copies of the same nodes.
 const ROOTS_PER_SEED: u64 = 8;
 
 #[derive(Clone, Copy)]

@@ -6,8 +6,11 @@ use crate::hill_climbing::Attempt;
 use misrule_models::predicates::Holding;
 use misrule_world::FacetId;
 
-/// The longest turn, in steps.
+/// The longest turn, in steps, so that a short task still visits several cells.
 const STEPS_MAX: u32 = 4_800;
+/// A turn gets this many more steps for each step of its exemplar's depth, to amortize the replay that makes
+/// its snapshot.
+const STEPS_PER_DEPTH: u32 = 2;
 
 /// The cell whose turn it is. The scheduler puts it into LibAFL's state, and mutators read it there.
 #[derive(Clone, Copy, Debug)]
@@ -43,7 +46,8 @@ impl Turn {
     }
 
     pub(super) fn is_over(&self) -> bool {
-        // Deeper exemplars get longer turns, to amortize the replay that makes their snapshot.
-        self.cost >= (Exemplar::TURN_STEPS + 2 * self.exemplar.point.depth.min(STEPS_MAX)).min(STEPS_MAX)
+        self.cost
+            >= (Exemplar::TURN_STEPS + STEPS_PER_DEPTH * self.exemplar.point.depth.min(STEPS_MAX))
+                .min(STEPS_MAX)
     }
 }

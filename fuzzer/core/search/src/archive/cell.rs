@@ -5,6 +5,20 @@ use crate::step::Event;
 use misrule_world::{FacetId, Key};
 use serde::{Deserialize, Serialize};
 
+/// A cell loses weight with use, so that other cells get their turn. Its *usage* starts at this value, so that
+/// the first branches do not take most of its weight.
+const USAGE_MIN: u64 = 4;
+/// The usage grows by one for this many steps of branches from the cell.
+const STEPS_PER_USAGE: u64 = 100;
+/// It also grows by one for this many executions that reach the cell. They count little, because branches
+/// keep reaching the cell that they started from, however rare it is.
+const RUNS_PER_USAGE: u64 = 32;
+/// A cell is common if more roots than this have reached it.
+const RARE_ROOTS_MAX: u32 = 16;
+/// An exemplar replaces another only if it is this many times cheaper. A smaller gain is not worth a further
+/// recipe in the archive.
+const REPLACEMENT_GAIN_MIN: u32 = 2;
+
 /// A schedule that reaches a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Exemplar {
@@ -18,7 +32,7 @@ pub(crate) struct Exemplar {
 }
 
 impl Exemplar {
-    /// The minimum length of an exemplar's turn, in steps.
+    /// The minimum length of an exemplar's turn, in steps. It has several branches, which share one snapshot.
     pub(crate) const TURN_STEPS: u32 = 800;
 }
 
@@ -102,16 +116,12 @@ impl Cell {
     /// Its chance to be picked, up to a factor: 1/visits².
     #[expect(clippy::cast_precision_loss, reason = "a weight needs no more than 52 bits")]
     pub(crate) fn weight(&self) -> f64 {
-        /// Branches from the cell count as one visit per this many steps.
-        const STEPS: u64 = 100;
         if self.exemplars.is_empty() {
             return 0.0;
         }
-        // Rarity counts roots, not branches. Branches keep reaching the cell that they started from, however
-        // rare it is.
+        // Rarity counts roots, not branches.
         let roots = f64::from(self.roots.count_ones());
-        // A cell also loses weight with use, so that other cells get their turn.
-        let usage = 4 + self.spent / STEPS + self.runs / 32;
+        let usage = USAGE_MIN + self.spent / STEPS_PER_USAGE + self.runs / RUNS_PER_USAGE;
         let visits = roots * usage as f64;
         1.0 / (visits * visits)
     }
@@ -139,12 +149,9 @@ impl Cell {
     /// the search seldom returns to a common cell. So a common cell takes a new exemplar only after it has
     /// used all its current ones.
     pub(super) fn wants(&self, root: u32, price: u32) -> bool {
-        /// A cell is common if more roots than this have reached it.
-        const RARE_ROOTS_MAX: u32 = 16;
         let has_need = self.roots.count_ones() <= RARE_ROOTS_MAX
             || self.exemplars.iter().all(|it| it.spent >= Exemplar::TURN_STEPS);
-        // A replacement must cost less than half as much; a smaller gain is not worth it.
-        has_need && self.slot(root, price.saturating_mul(2)).is_some()
+        has_need && self.slot(root, price.saturating_mul(REPLACEMENT_GAIN_MIN)).is_some()
     }
 
     /// Where an exemplar would go: in place of the one with its root, into a free slot, or in place of the

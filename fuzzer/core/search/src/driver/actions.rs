@@ -8,9 +8,19 @@ use super::Driver;
 use crate::recipe::Trigger;
 use crate::step::{Event, shape};
 use misrule_engine::sampler::workload::offered;
-use misrule_engine::sampler::{CompoundAction, draw_crash_point, draw_failing_operation};
+use misrule_engine::sampler::{Chance, CompoundAction, draw_crash_point, draw_failing_operation};
 use misrule_engine::{draw_argument, draw_outcome, draw_power_loss, tactics_of};
 use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeFault, NodeId, Run, bits};
+
+/// An interrupted call gets a disk error and no crash point, if the contract allows both.
+const DISK_ERROR: Chance = Chance::of(1, 4);
+/// Its node restarts at once, because a bad recovery mostly shows at the restart.
+const RESTART_AT_ONCE: Chance = Chance::of(3, 4);
+/// One in this many of those restarts crashes too, since a recovery also writes.
+const CRASH_IN_RESTART_ONE_IN: u32 = 3;
+/// After one in this many interrupted calls, the node becomes the actor. It then spreads the state that the
+/// fault left on its disk.
+const PROMOTE_ONE_IN: u32 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
@@ -160,7 +170,7 @@ impl Driver {
         let may_restart = self.allows(ChoiceKind::Restart, enabled);
         let Self { rng, script, .. } = self;
         let fault = match draw_outcome(enabled, rng).filter(|_| may_fail) {
-            Some(outcome) if !may_crash || rng.chance(1, 4) => {
+            Some(outcome) if !may_crash || DISK_ERROR.hits(rng) => {
                 Choice::Disk { node, outcome, at: draw_failing_operation(writes, rng) }
             }
             _ if may_crash => draw_crash_point(node, writes, enabled, rng),
@@ -168,14 +178,14 @@ impl Driver {
         };
         // A fault applies to the node's next call, so it comes first.
         script.extend([fault, event.choice]);
-        if may_crash && may_restart && rng.chance(3, 4) {
-            if rng.chance(1, 3) {
+        if may_crash && may_restart && RESTART_AT_ONCE.hits(rng) {
+            if rng.chance(1, CRASH_IN_RESTART_ONE_IN) {
                 script.extend([draw_crash_point(node, writes, enabled, rng), Choice::Restart { node }]);
             }
             script.push_back(Choice::Restart { node });
         }
-        // If the node becomes the actor, it spreads the state that the fault left on its disk.
-        let then = if rng.chance(1, 3) { CompoundAction::Promote } else { CompoundAction::Deliver };
+        let then =
+            if rng.chance(1, PROMOTE_ONE_IN) { CompoundAction::Promote } else { CompoundAction::Deliver };
         self.steer(node, then, enabled);
     }
 }

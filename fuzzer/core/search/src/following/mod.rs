@@ -32,9 +32,11 @@ pub const WORK_PER_STEP: u64 = 3;
 /// An execution with new coverage is followed for this many steps after its last new point.
 const STEPS_AFTER_NEW: usize = 256;
 
-/// Following an execution of the sample stops after this much work, or after a quarter of all that the
-/// campaign has earned if that is more. Without a bound, the supervisor would assume that the worker hangs.
+/// Following an execution of the sample stops after this much work, or after one part in [`EARNED_ONE_IN`] of
+/// all that the campaign has earned if that is more. Without a bound, the supervisor would assume that the
+/// worker hangs.
 const WORK_ALWAYS_ALLOWED: u64 = 100_000;
+const EARNED_ONE_IN: u64 = 4;
 
 /// Separates this RNG from others with the same seed.
 const SALT: u64 = 31;
@@ -255,7 +257,7 @@ impl SpecSampler {
         // The price covers all steps from the start, because there may be no checkpoint before the origin.
         let steps_from_start = u64::from(execution.resumed) + steps;
         let price = steps_from_start.saturating_mul(self.spec_cost.price());
-        let work = WORK_ALWAYS_ALLOWED.max(self.spec_cost.earned() / 4);
+        let work = WORK_ALWAYS_ALLOWED.max(self.spec_cost.earned() / EARNED_ONE_IN);
         (is_due || self.credit.try_spend(price, &mut self.rng)).then_some(Extent { steps: usize::MAX, work })
     }
 

@@ -31,6 +31,10 @@ const EMPTY_EXECUTIONS_MAX: u64 = 1_000;
 /// worker is replaced only between tasks.
 const LEFT_BEHIND_MAX: usize = 200;
 
+/// Without snapshots a branch replays its whole parent. So `mixed` keeps the shares of this generation, the
+/// first that has any branches.
+const GENERATION_WITHOUT_SNAPSHOTS: u32 = 2;
+
 /// The strategy of a task. In `mixed`, the share of guided search grows with the generation, so this adjusts
 /// the generation to the target.
 pub(crate) fn strategy(
@@ -45,12 +49,10 @@ pub(crate) fn strategy(
     }
     let is_costly = target.has_costly_steps || target.capabilities().is_slow || enabled.has_long_calls();
     let generation = if target.capabilities().has_snapshots {
-        // With seeds there is something to return to at once.
+        // Branches begin in the first generation if steps are slow, or if seeds offer states to return to.
         generation + u32::from(is_costly || !options.seeds.is_empty())
     } else {
-        // Without snapshots a branch replays its whole parent, so guided search stays at its smallest nonzero
-        // share.
-        2
+        GENERATION_WITHOUT_SNAPSHOTS
     };
     // Only roots try other settings, so if settings vary, lenses must compute coverage for them.
     entry.make(options.faults, options.steps_max, generation, is_costly || !options.varied.is_empty())

@@ -13,6 +13,11 @@ use std::rc::Rc;
 
 /// The growth facet: how many requests were answered.
 pub(super) const GROWTH: u8 = 1;
+/// That facet has 2 to this power of cells for each doubling, or every size would be new coverage.
+const GROWTH_BITS: u32 = 2;
+/// A call with this many disk operations is more than an append and its sync. Its shape also says whether
+/// unsynced data lay beneath it.
+const MANY_WRITES: u32 = 3;
 
 /// How much unsynced data a crash lost.
 #[derive(Clone, Copy, Debug, Default)]
@@ -119,7 +124,7 @@ impl Signal for Shape {
         let damage = if is_start {
             disk.loss as u64
         } else {
-            let writes_over_unsynced = last.writes >= 3 && !last.died && disk.unsynced > 0;
+            let writes_over_unsynced = last.writes >= MANY_WRITES && !last.died && disk.unsynced > 0;
             u64::from(writes_over_unsynced)
         };
         disk.unsynced = enabled.unsynced[node];
@@ -134,8 +139,7 @@ impl Signal for Shape {
         let grows = if enabled.clients > 0 { last.answered } else { last.writes > 0 };
         if grows {
             self.size += 1;
-            // Four cells for each doubling, or every size would be new coverage.
-            if self.size.trailing_zeros() + 2 >= self.size.ilog2() {
+            if self.size.trailing_zeros() + GROWTH_BITS >= self.size.ilog2() {
                 emit.key(report, GROWTH, self.size.into());
             }
         }

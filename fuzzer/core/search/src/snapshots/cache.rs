@@ -12,11 +12,14 @@ use misrule_engine::SnapshotCache;
 use misrule_interpose::snapshots::ProcessError;
 use misrule_world::Choice;
 
-/// Snapshots held at once; the least recently used one is dropped.
+/// Snapshots held at once, which bounds the memory of clones; the least recently used one is dropped.
 const HELD_MAX: usize = 500;
 /// A replay longer than twice this gets a snapshot this many steps before its end: the next return often
 /// rewinds a little further.
 const REWIND_MARGIN: u32 = 150;
+/// A full backend loses this many snapshots for each new one. It reports its size with a delay, so evicting
+/// until it has room would empty it.
+const EVICTED_IF_FULL: usize = 2;
 
 /// Why a branch did not run from a snapshot.
 pub(super) enum Miss {
@@ -126,8 +129,8 @@ impl<S: Clone> Cache<S> {
     }
 
     fn hold(&mut self, key: (u64, u32), saved: Saved<S>, backend: &mut impl Backend<State = S>) {
-        // A backend reports its size with a delay, so evict only a few snapshots at a time.
-        let surplus = if backend.is_full() { 2 } else { usize::from(self.0.count() == HELD_MAX) };
+        let surplus =
+            if backend.is_full() { EVICTED_IF_FULL } else { usize::from(self.0.count() == HELD_MAX) };
         for oldest in std::iter::from_fn(|| self.0.pop_oldest()).take(surplus) {
             backend.forget(oldest.state);
         }

@@ -34,6 +34,10 @@ const COMPARED_ONE_IN: u64 = 64;
 /// How often the image process is restarted. A restart often helps: the new process does not inherit a lock
 /// that was held, or it sees a static that was initialized since.
 const RESTARTS_MAX: u32 = 3;
+/// The memory for images, in each worker.
+const IMAGE_BYTES_MAX: u64 = 256 << 20;
+/// If the image process runs out of memory, the next one gets one part in this many.
+const SHRUNK_ONE_IN: u64 = 4;
 
 enum Mechanism {
     Clones(Box<Clones>),
@@ -77,7 +81,7 @@ impl Default for Snapshots {
             replay: Observed::default(),
             credit: 0,
             restarts: 0,
-            bytes_max: 256 << 20,
+            bytes_max: IMAGE_BYTES_MAX,
             counts: SnapshotCounts::default(),
         }
     }
@@ -220,7 +224,7 @@ impl Snapshots {
     fn lose_process(&mut self, trouble: &ProcessError) {
         self.mechanism = Mechanism::Images(None);
         if *trouble == ProcessError::Memory {
-            self.bytes_max /= 4;
+            self.bytes_max /= SHRUNK_ONE_IN;
         }
         self.restarts += match trouble {
             ProcessError::Canceled => 0,

@@ -12,7 +12,7 @@ use misrule_engine::{Execution, draw_argument};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, Keep, MessageId, NodeId, Rng, Run, bits};
 use std::ops::ControlFlow;
 
-/// Delays in a schedule.
+/// Delays in a schedule. The number of schedules grows exponentially with them.
 const DELAYS: u32 = 2;
 /// Steps of a schedule, unless fewer are allowed.
 const STEPS: u32 = 60;

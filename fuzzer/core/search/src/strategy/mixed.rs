@@ -25,7 +25,7 @@ const PLAIN_COST: u64 = 10;
 const KEYED_COST: u64 = 12;
 const MUTANT_COST: u64 = 14;
 
-/// Shares of the cost, in 64ths.
+/// Shares of the cost that climbing leaves, in 64ths.
 #[derive(Clone, Copy)]
 struct Shares {
     /// Executions of the sampler with lenses on. They supply the schedules to mutate.
@@ -34,6 +34,19 @@ struct Shares {
     rounds: u64,
     /// The share of `random`, and also that of `pct`.
     walks: u64,
+}
+
+impl Shares {
+    /// The first generation of `mixed` has no branches. With the default 8 shards, it lasts for 100,000 steps.
+    /// Trying each rare state once takes a few hundred thousand, and `rounds` finds most bugs sooner than that.
+    const EARLY: Self = Self { roots: 8, mutants: 0, rounds: 52, walks: 2 };
+    /// The next two generations, up to about 300,000 steps.
+    const GROWING: Self = Self { roots: 20, mutants: 16, rounds: 26, walks: 1 };
+    /// From then on, branches get half of the cost, and never more: general lenses have shown no gain from them
+    /// (`docs/evidence/benchmarks.md`).
+    const LATE: Self = Self { roots: 14, mutants: 32, rounds: 16, walks: 1 };
+    /// For a scenario, and for targets whose tactics ask for it.
+    const GUIDED_AT_ONCE: Self = Self { roots: 32, mutants: 32, rounds: 0, walks: 0 };
 }
 
 struct Member {
@@ -64,14 +77,13 @@ pub(super) struct Mixed {
 }
 
 impl Mixed {
-    /// The default strategy. Trying each rare state once takes a few hundred thousand steps, and `rounds`
-    /// finds most bugs sooner than that. So the share of guidance grows with the campaign.
+    /// The default strategy. Its share of guidance grows with the campaign.
     pub(super) fn new(cx: Context) -> Self {
         let mut shares = match cx.generation {
-            _ if cx.is_guided_at_once => Shares { roots: 32, mutants: 32, rounds: 0, walks: 0 },
-            0 | 1 => Shares { roots: 8, mutants: 0, rounds: 52, walks: 2 },
-            2 | 3 => Shares { roots: 20, mutants: 16, rounds: 26, walks: 1 },
-            _ => Shares { roots: 14, mutants: 32, rounds: 16, walks: 1 },
+            _ if cx.is_guided_at_once => Shares::GUIDED_AT_ONCE,
+            0 | 1 => Shares::EARLY,
+            2 | 3 => Shares::GROWING,
+            _ => Shares::LATE,
         };
         if cx.watches_all {
             shares.roots += std::mem::take(&mut shares.rounds);

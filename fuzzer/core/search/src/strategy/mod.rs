@@ -120,15 +120,19 @@ pub(crate) fn is_allowed(choice: Choice, enabled: &Enabled) -> bool {
 
 /// With this, a branch that counts work costs about as many steps as a branch of other targets has.
 const CALLS_PER_STEP: u64 = 16;
+/// The estimated cost of restoring a snapshot, in steps. It is no measured time, because a clock would make
+/// results depend on the machine.
+const RESTORE_STEPS: u32 = 30;
+/// A deeper state is larger, so restoring it costs one more step for this many of its depth.
+const DEPTH_PER_RESTORE_STEP: u32 = 24;
 
 /// The cost of an execution, in steps; at least 1. Replays that make a snapshot are not counted, because
 /// they depend on the worker's cache.
 pub(crate) fn steps_cost(run: &Execution) -> u32 {
     if let Some(work) = run.work {
         // One step may be a millisecond's wait or a restart, so the system calls count instead.
-        return u32::try_from(30 + work / CALLS_PER_STEP).unwrap_or(u32::MAX);
+        return u32::try_from(u64::from(RESTORE_STEPS) + work / CALLS_PER_STEP).unwrap_or(u32::MAX);
     }
-    // An estimate: restoring a snapshot takes longer the deeper it is.
-    let restoring = if run.resumed > 0 { 30 + run.resumed / 24 } else { 0 };
+    let restoring = if run.resumed > 0 { RESTORE_STEPS + run.resumed / DEPTH_PER_RESTORE_STEP } else { 0 };
     (run.steps() + restoring).max(1)
 }

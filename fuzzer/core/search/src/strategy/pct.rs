@@ -14,7 +14,7 @@ use misrule_engine::Execution;
 use misrule_world::{Choice, Enabled, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
-/// The largest depth `d` that is drawn.
+/// The largest depth `d` that is drawn. The paper's guarantee falls exponentially with the depth.
 const DEPTH_MAX: u32 = 8;
 
 /// Probabilistic concurrency testing.

@@ -1,4 +1,4 @@
-//! `rounds`: independent executions of the [sampler](crate::sampler) that suits the system.
+//! `rounds`: independent executions of the [sampler](misrule_engine::sampler) that suits the system.
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;

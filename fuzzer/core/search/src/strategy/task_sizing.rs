@@ -19,9 +19,18 @@ pub(crate) enum TaskSizing {
 
 /// Generations after which short tasks double.
 const DOUBLES_EVERY: u32 = 4;
-/// Bounds of a task's steps.
+/// The steps of the first long task. They double with each generation.
+const FIRST_LONG: u64 = 100_000;
+/// The steps of the first short task. The default 8 shards together have those of one long task.
 const SHORTEST: u64 = 12_500;
+/// The most steps of a task, which a fast target runs in seconds. A task that is stopped must run again.
 const LONGEST: u64 = 3_200_000;
+/// The executions of the first task, in a campaign that counts them, and how often they double. At about 1,000
+/// steps for each execution, that matches long tasks.
+const FIRST_EXECUTIONS: u64 = 100;
+const EXECUTIONS_DOUBLINGS_MAX: u32 = 5;
+/// A task has at least this many executions, so that it has a turn of branches, however slow the target is.
+const EXECUTIONS_MIN: u64 = 10;
 
 impl TaskSizing {
     /// Steps of a task; generations count from 1.
@@ -29,7 +38,7 @@ impl TaskSizing {
         let doubled = |first: u64, times: u32| (first << times.min(32)).min(LONGEST);
         match self {
             Self::Whole => u64::MAX,
-            Self::Long => doubled(100_000, generation - 1),
+            Self::Long => doubled(FIRST_LONG, generation - 1),
             Self::Short => doubled(SHORTEST, generation / DOUBLES_EVERY),
         }
     }
@@ -44,14 +53,17 @@ impl TaskSizing {
         (numbers.task_executions_max, numbers.task_steps_max)
     }
 
-    /// Whether a task has done enough [work](misrule_world::Enabled::work). It has at least one turn of
-    /// branches, however slow the target is.
+    /// Whether a task has done enough [work](misrule_world::Enabled::work).
     pub(crate) fn is_spent(self, numbers: &Numbers, executions: u64, work: u64) -> bool {
-        self != Self::Whole && executions >= 10 && work >= numbers.task_work_max
+        self != Self::Whole && executions >= EXECUTIONS_MIN && work >= numbers.task_work_max
     }
 
-    /// Executions of a task, in a campaign that counts them. They double five times.
+    /// Executions of a task, in a campaign that counts them.
     pub(crate) fn executions(self, generation: u32) -> u64 {
-        if self == Self::Whole { u64::MAX } else { 100 << (generation - 1).min(5) }
+        if self == Self::Whole {
+            u64::MAX
+        } else {
+            FIRST_EXECUTIONS << (generation - 1).min(EXECUTIONS_DOUBLINGS_MAX)
+        }
     }
 }

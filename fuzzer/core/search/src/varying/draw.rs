@@ -10,6 +10,28 @@ const SALT: u64 = 44;
 /// A rare cell is picked as the rarest of this many random cells.
 const TOURNAMENT_SIZE: usize = 16;
 
+/// The weights of what a draw starts from: the usual values, which the target's author has tuned; a combination
+/// that reached a rare cell; or nothing, so that it draws every value anew.
+const USUAL_WEIGHT: u32 = 1;
+const RARE_WEIGHT: u32 = 2;
+const FRESH_WEIGHT: u32 = 5;
+/// A draw that starts from a combination redraws one in this many of its values.
+const REDRAWN_ONE_IN: u32 = 3;
+/// Two of three draws skip a combination that the model cannot follow. Without this, each switch that the
+/// model does not support would halve the share of executions that it checks.
+const NEEDS_MODEL: (u32, u32) = (2, 3);
+
+/// A cluster that is `n` times as large as the usual one runs in one of `n` to this power of its draws. Most
+/// bugs need few nodes, and show sooner with few. So large clusters are rare at first, and get their share as
+/// the campaign grows older.
+fn size_exponent(generation: u32) -> u32 {
+    match generation {
+        0..=1 => 4,
+        2..=24 => 3,
+        _ => 2,
+    }
+}
+
 /// Draws combinations. It has its own RNG, so that it does not change the search's other draws.
 pub(crate) struct CombinationSampler<'a> {
     varied: &'a Varied,
@@ -24,17 +46,15 @@ impl<'a> CombinationSampler<'a> {
         Self { varied, rng: Rng::new(mix(seed ^ SALT)), nodes, generation }
     }
 
-    /// Draws a combination. An eighth of the draws stay near the usual values, which the target's author has
-    /// tuned. A quarter stay near a combination that reached a rare cell. The others draw every value anew.
     pub(crate) fn draw(&mut self, archive: &Archive) -> Combination {
-        let near = match self.rng.below(8) {
-            0 => Some(Combination::default()),
-            1 | 2 => self.rare(archive),
+        let near = match self.rng.below(USUAL_WEIGHT + RARE_WEIGHT + FRESH_WEIGHT) {
+            ..USUAL_WEIGHT => Some(Combination::default()),
+            drawn if drawn < USUAL_WEIGHT + RARE_WEIGHT => self.rare(archive),
             _ => None,
         };
         let mut combination = near.unwrap_or_default();
         for (at, axis) in self.varied.axes.iter().enumerate() {
-            if near.is_none() || self.rng.chance(1, 3) {
+            if near.is_none() || self.rng.chance(1, REDRAWN_ONE_IN) {
                 combination = combination.with(at, self.rng.below(axis.values.len() as u32) as usize);
             }
         }
@@ -49,20 +69,15 @@ impl<'a> CombinationSampler<'a> {
         Some(archive.recipe(rarest.cheapest()?.point.recipe)?.combination)
     }
 
-    /// Draws whether to skip a combination that the model cannot follow. Without this, each switch that the
-    /// model does not support would halve the share of executions that it checks.
+    /// Draws whether to skip a combination that the model cannot follow.
     pub(crate) fn wants_model(&mut self) -> bool {
-        self.rng.chance(2, 3)
+        let (part, whole) = NEEDS_MODEL;
+        self.rng.chance(part, whole)
     }
 
-    /// Whether to run a cluster of this size. Most bugs need few nodes, and show sooner with few. So larger
-    /// clusters than the usual one are rare at first, and get their share as the campaign grows older.
+    /// Whether to run a cluster of this size.
     pub(crate) fn accepts(&mut self, nodes: NodeId) -> bool {
-        let exponent = match self.generation {
-            0..=1 => 4,
-            2..=24 => 3,
-            _ => 2,
-        };
+        let exponent = size_exponent(self.generation);
         nodes <= self.nodes || (0..exponent).all(|_| self.rng.chance(self.nodes.into(), nodes.into()))
     }
 }

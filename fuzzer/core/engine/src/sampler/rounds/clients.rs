@@ -7,6 +7,9 @@ use super::Activity;
 use crate::sampler::tuning::Chance;
 use misrule_world::{Enabled, NodeId, Rng};
 
+/// The slow client is drawn anew in one of this many rounds, so its call outlasts elections and restarts.
+const REDRAW_SLOW_ONE_IN: u32 = 12;
+
 /// The clients' knowledge of the cluster in this execution.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clients {
@@ -25,7 +28,7 @@ pub(super) struct Clients {
 impl Clients {
     /// A round begins. The slow client may change; another one is always left to make requests.
     pub(super) fn begin_round(&mut self, slow: Chance, enabled: &Enabled, rng: &mut Rng) {
-        if self.slow.is_none() || rng.chance(1, 12) {
+        if self.slow.is_none() || rng.chance(1, REDRAW_SLOW_ONE_IN) {
             self.slow = (enabled.clients > 1 && slow.hits(rng))
                 .then(|| rng.bit_of(enabled.clients_waiting))
                 .flatten();

@@ -6,10 +6,15 @@
 
 use super::parameters::{MESSAGE_WEIGHT, Parameters};
 use crate::draw::ChoiceGenerator;
+use crate::sampler::Chance;
 use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng};
 
 /// A link that reorders keeps at most this many late messages.
 const LATE_MAX: u16 = 12;
+/// A round draws the slow node anew. So a node stays slow for two rounds on average.
+const REDRAW_SLOW_NODE: Chance = Chance::of(1, 2);
+/// When only the slow node's local steps are left, they wait until a later stage.
+const POSTPONE_SLOW_NODE: Chance = Chance::of(1, 2);
 
 /// Remembers which messages are late.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +42,7 @@ impl Messages {
     /// A round begins: waiting messages become late, up to [`late_max`] on each link. The slow node may
     /// change.
     pub(super) fn begin_round(&mut self, parameters: &Parameters, enabled: &Enabled, rng: &mut Rng) {
-        if rng.chance(1, 2) {
+        if REDRAW_SLOW_NODE.hits(rng) {
             self.slow = parameters.slow_node.hits(rng).then(|| rng.below(enabled.nodes.into()) as NodeId);
         }
         self.has_timers |= enabled.timers_set > 0;
@@ -124,7 +129,7 @@ impl Messages {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        if prompt == 0 && rng.chance(1, 2) {
+        if prompt == 0 && POSTPONE_SLOW_NODE.hits(rng) {
             return None;
         }
         let mut steps = std::iter::from_fn(|| generator.of_kind(ChoiceKind::Local, enabled, rng));

@@ -15,7 +15,7 @@ mod timeouts;
 use super::connections::Connections;
 use super::tuning::Chance;
 use super::workload::read_of_last_write;
-use super::{CompoundAction, DiskStats, Sampler, Tuning, arbitrary, draw_crash_point, small};
+use super::{CompoundAction, DiskStats, Sampler, Tuning, arbitrary, draw_crash_point, one_of, small};
 use crate::{ChoiceGenerator, draw_power_loss};
 use clients::Clients;
 use messages::Messages;
@@ -24,10 +24,28 @@ use parameters::Parameters;
 use stable::{Actor, Stable};
 use timeouts::ClientTimeouts;
 
-/// A round gives up on a timer that has fired this often without effect.
+/// A round gives up on a timer that has fired this often without effect. A node that counts ticks reacts only
+/// after several.
 const FIRES_MAX: u32 = 24;
 /// A stage delivers at most this many messages, because some protocols never stop sending.
 const DELIVERIES_MAX: u32 = 150;
+/// A stage that delivers only a part of an exchange draws a number of at most this many bits.
+const FEW_DELIVERIES_BITS: u32 = 6;
+/// The rounds of a branch. They are so many that its length ends it first.
+const BRANCH_ROUNDS: u32 = 1_000;
+/// A stable period has 1 round, plus a number of at most this many bits.
+const STABLE_ROUNDS_BITS: u32 = 3;
+/// The next node that is down restarts. Otherwise the rest stay down for another round.
+const RESTART: Chance = Chance::of(7, 8);
+/// An arbitrary choice that is a fault happens, under the default profile. It is below 1, so that a heavier
+/// profile can raise it.
+const ARBITRARY_FAULT: Chance = Chance::of(1, 2);
+/// The faults that have no stage of their own.
+const DISTURBANCES: [ChoiceKind; 4] =
+    [ChoiceKind::Drop, ChoiceKind::Duplicate, ChoiceKind::Disk, ChoiceKind::Jump];
+/// An execution preempts threads in a call with one of these chances. Each preempted call takes two steps, and
+/// gets no disk fault. So half of the executions have few or none.
+const PREEMPTIONS: [Chance; 4] = [Chance(0), Chance(4), Chance(24), Chance(56)];
 
 /// Changes when a node reacts to an input: it sends, answers, writes, or enables a local step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,7 +140,7 @@ impl Sampler for Rounds {
     }
 
     fn prolong(&mut self) {
-        self.more = 1_000;
+        self.more = BRANCH_ROUNDS;
     }
 
     fn retune(&mut self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) {
@@ -210,7 +228,7 @@ impl Rounds {
             return None;
         }
         let kind = ChoiceKind::all().nth(rng.below(ChoiceKind::COUNT as u32) as usize)?;
-        let happens = !kind.is_fault() || Chance(32).hits_fault(kind, generator, rng);
+        let happens = !kind.is_fault() || ARBITRARY_FAULT.hits_fault(kind, generator, rng);
         happens.then(|| arbitrary(kind, generator, enabled, rng))?
     }
 
@@ -313,7 +331,7 @@ impl Rounds {
             return;
         }
         if self.parameters.stable.hits(rng) {
-            self.stable = Stable { rounds: 1 + small(3, rng), actor: Actor::Same };
+            self.stable = Stable { rounds: 1 + small(STABLE_ROUNDS_BITS, rng), actor: Actor::Same };
         }
         if same_links.hits(rng) {
             return;
@@ -347,8 +365,7 @@ impl Rounds {
     ) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
         match self.stage {
-            Stage::Restart if rng.chance(7, 8) => generator.of_kind(ChoiceKind::Restart, enabled, rng),
-            // Sometimes nodes stay down for another round.
+            Stage::Restart if RESTART.hits(rng) => generator.of_kind(ChoiceKind::Restart, enabled, rng),
             Stage::Restart => None,
             Stage::Connect => self.connections.next(self.messages.held.map(|(id, _)| id), enabled),
             Stage::Draw => generator.of_kind(ChoiceKind::Draw, enabled, rng),
@@ -421,8 +438,7 @@ impl Rounds {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        use ChoiceKind::{Disk, Drop, Duplicate, Jump};
-        let fault = [Drop, Duplicate, Disk, Jump][rng.below(4) as usize];
+        let fault = one_of(DISTURBANCES, rng);
         let happens = self.parameters.disturb.hits_fault(fault, generator, rng);
         if happens { generator.of_kind(fault, enabled, rng) } else { None }
     }
@@ -469,9 +485,8 @@ fn is_allowed(choice: Choice, generator: &ChoiceGenerator, enabled: &Enabled) ->
     generator.faults().draws(choice.kind()) && enabled.exclusion_of(choice).is_none()
 }
 
-/// Each preempted call takes two steps, and gets no disk fault. So half of the executions have few or none.
 fn preemption_chance(enabled: &Enabled, rng: &mut Rng) -> Chance {
-    Chance(enabled.preempting_draw().map_or(0, |_| [0, 4, 24, 56][rng.below(4) as usize]))
+    enabled.preempting_draw().map_or_default(|_| one_of(PREEMPTIONS, rng))
 }
 
 /// Bit set of the nodes that have a timer that may fire.
@@ -479,7 +494,7 @@ fn armed(enabled: &Enabled) -> u64 {
     enabled.timers.iter().enumerate().map(|(node, timers)| u64::from(*timers != 0) << node).sum()
 }
 
-/// A number of deliveries below 64, small ones more often.
+/// A number of deliveries, small ones more often.
 fn few(rng: &mut Rng) -> u32 {
-    small(6, rng)
+    small(FEW_DELIVERIES_BITS, rng)
 }

@@ -1,4 +1,7 @@
 //! The parameters that an execution of `rounds` draws, and their ranges.
+//!
+//! No fixed rates suit all bugs, so each parameter has a list of usual values and one of extreme ones. Most
+//! lists have a 0, which turns the event off for the whole execution.
 
 use crate::sampler::tuning::{Chance, Tuning};
 
@@ -73,7 +76,8 @@ pub(super) struct Parameters {
     pub(super) failover: Chance,
 }
 
-/// The weight of a message against a local step, when a round picks what to deliver.
+/// The weight of a message against a local step, when a round picks what to deliver. It only sets the
+/// scale of [`Parameters::local_weight`].
 pub(super) const MESSAGE_WEIGHT: u32 = 6;
 
 impl Parameters {

@@ -2,8 +2,12 @@
 
 use super::Rounds;
 use crate::draw_argument;
+use crate::sampler::Chance;
 use crate::sampler::workload::tuned_request;
 use misrule_world::{Argument, Choice, ChoiceKind, Enabled, NodeId, Rng};
+
+/// When all clients wait, an operator asks first, because it needs no free client.
+const OPERATOR_FIRST: Chance = Chance::of(1, 2);
 
 impl Rounds {
     /// A request, a retry, or a client that gives up.
@@ -41,7 +45,7 @@ impl Rounds {
     /// All clients wait. So an operator asks, or a client retries or gives up.
     fn unblock(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if enabled.operators != 0
-            && rng.chance(1, 2)
+            && OPERATOR_FIRST.hits(rng)
             && let Some(request) = self.ask(ChoiceKind::Request, enabled, rng)
         {
             return Some(request);

@@ -5,12 +5,20 @@
 //! a *failover* keeps a partition until its majority has answered a client.
 
 use super::{Rounds, armed};
+use crate::sampler::Chance;
 use misrule_world::{Enabled, Rng};
 
 /// Smaller clusters fail over often enough by chance, and their bugs were found no sooner with failovers.
 const FAILOVER_NODES_MIN: u8 = 5;
 /// With a clock, timers fire in order, so many rounds pass before anything times out.
 const FAILOVER_ROUNDS_WITH_CLOCK: u32 = 64;
+/// Without one, a failover has this many rounds for each node, and for one more: a round fires the timers of
+/// only one node, and an election may fail.
+const FAILOVER_ROUNDS_PER_NODE: u32 = 2;
+/// After the majority's first answer, the partition lasts for at most this many rounds.
+const ROUNDS_AFTER_FAILOVER_MAX: u32 = 2;
+/// In a failover, a node that acts on requests is the next actor, because it is probably the new leader.
+const SERVER_ACTS: Chance = Chance::of(3, 4);
 
 /// A stable period. It is over when no round is left.
 #[derive(Clone, Copy, Debug, Default)]
@@ -45,8 +53,11 @@ impl Rounds {
     pub(super) fn draw_failover(&mut self, enabled: &Enabled, rng: &mut Rng) {
         if enabled.nodes >= FAILOVER_NODES_MIN && enabled.clients > 0 && self.parameters.failover.hits(rng) {
             let has_clock = enabled.contract.clock.within.is_some();
-            let rounds =
-                if has_clock { FAILOVER_ROUNDS_WITH_CLOCK } else { 2 + 2 * u32::from(enabled.nodes) };
+            let rounds = if has_clock {
+                FAILOVER_ROUNDS_WITH_CLOCK
+            } else {
+                FAILOVER_ROUNDS_PER_NODE * (u32::from(enabled.nodes) + 1)
+            };
             self.stable = Stable { rounds, actor: Actor::OfMajority };
         }
     }
@@ -60,14 +71,14 @@ impl Rounds {
             && self.connections.reached_by(self.actor, enabled) >> node & 1 != 0
         {
             self.actor = node;
-            self.stable = Stable { rounds: 1 + rng.below(2), actor: Actor::Same };
+            self.stable = Stable { rounds: 1 + rng.below(ROUNDS_AFTER_FAILOVER_MAX), actor: Actor::Same };
         }
     }
 
     /// Mostly picks a node of the majority that acts on requests, and else one whose timer can fire.
     pub(super) fn pick_actor_of_majority(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let side = self.connections.reached_by(self.actor, enabled) & enabled.up;
-        let server = rng.bit_of(side & self.clients.serving).filter(|_| rng.chance(3, 4));
+        let server = rng.bit_of(side & self.clients.serving).filter(|_| SERVER_ACTS.hits(rng));
         let others = side & armed(enabled) & !(1 << self.actor);
         self.actor = server.or_else(|| rng.bit_of(others)).unwrap_or(self.actor);
     }

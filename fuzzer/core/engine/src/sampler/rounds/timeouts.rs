@@ -13,6 +13,15 @@ const ABANDON_PENALTY: u32 = 2;
 /// Faults pause until the penalty is 0, but at most for this many rounds: some systems never answer again.
 const PAUSE_MAX: u32 = 16;
 
+// An execution draws the parameters of `ClientTimeouts` from these lists. Most values favor calls that
+// finish, and the first keeps a system under stress within reach.
+const ROUNDS: [u8; 4] = [4, 8, 8, 16];
+const FINISH: [Chance; 4] = [Chance(16), Chance(56), Chance(64), Chance(64)];
+const KEEP_ASKING: [Chance; 4] = [Chance(0), Chance(40), Chance(48), Chance(56)];
+const STICKY: [Chance; 4] = [Chance(0), Chance(48), Chance(56), Chance(56)];
+/// Faults pause after one to four abandoned calls without a result.
+const PENALTY_MAX: [u32; 4] = [2, 4, 4, 8];
+
 /// The open call of a client.
 #[derive(Clone, Copy, Debug, Default)]
 struct Waiting {
@@ -50,11 +59,11 @@ pub(super) struct ClientTimeouts {
 impl ClientTimeouts {
     pub(super) fn draw(rng: &mut Rng) -> Self {
         Self {
-            rounds: one_of([4, 8, 8, 16], rng),
-            finish: Chance(one_of([16, 56, 64, 64], rng)),
-            keep_asking: Chance(one_of([0, 40, 48, 56], rng)),
-            sticky: Chance(one_of([0, 48, 56, 56], rng)),
-            penalty_max: one_of([2, 4, 4, 8], rng),
+            rounds: one_of(ROUNDS, rng),
+            finish: one_of(FINISH, rng),
+            keep_asking: one_of(KEEP_ASKING, rng),
+            sticky: one_of(STICKY, rng),
+            penalty_max: one_of(PENALTY_MAX, rng),
             is_served: false,
             answering: 0,
             penalty: 0,
