@@ -37,8 +37,7 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
     for target in &targets {
         let mut digests = Vec::new();
         // Variants of `frontier` run on one target with snapshots.
-        let is_variant = |name: &str| name == "directed" || name.starts_with("frontier-");
-        for strategy in strategies.iter().filter(|name| target == "kv" || !is_variant(name)) {
+        for strategy in strategies.iter().filter(|name| target == "kv" || !name.starts_with("frontier-")) {
             let line =
                 format!("fuzz {target} --guidance {strategy} --seed 7 --steps 2000 --stop-after 0 --json");
             let (first, second) = (json(&folder, &line), json(&folder, &line));

@@ -68,25 +68,6 @@ impl Observed {
         self.steps.clear();
     }
 
-    /// Discards all keys. If `is_kept`, the last step gets a single key, which is the same for all
-    /// executions.
-    pub(crate) fn keep_only_end(&mut self, is_kept: bool) {
-        let event = |choice: &Choice| Event {
-            choice: *choice,
-            node: choice.node(),
-            writes: 0,
-            writer: None,
-            shape: 0,
-            choices: 0,
-        };
-        let number = self.execution.steps();
-        let event = self.execution.choices[..number as usize].last().map(event);
-        let last = is_kept.then_some(KeyedStep { number, event, keys: 1 });
-        self.forget_keys();
-        self.keys.extend(last.map(|_| Key::default()));
-        self.steps.extend(last);
-    }
-
     /// Whether two runs of one branch have the same choices, outcome and coverage.
     pub(crate) fn is_same_branch(&self, other: &Self) -> bool {
         let end = |it: &Execution| (it.resumed, it.skipped, it.fingerprint(), it.recovery, it.ended_early);

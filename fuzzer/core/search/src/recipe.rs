@@ -66,14 +66,6 @@ impl Recipe {
             _ => None,
         }
     }
-
-    /// The explicit choices that it begins with, if any.
-    pub(crate) fn script(&self) -> &[Choice] {
-        match self.mutations.first() {
-            Some(Mutation::Play(choices)) => choices,
-            _ => &[],
-        }
-    }
 }
 
 /// Where an execution begins.

@@ -5,7 +5,7 @@ use crate::counts::{Counts, add_faults};
 use crate::coverage::{FacetKeys, Sample};
 use crate::granularity::Granularity;
 use crate::kept::KeptExecution;
-use crate::mutate::MutatorYield;
+use crate::mutator_yield::MutatorYield;
 use crate::observed::Observed;
 use crate::recovery::RecoverySummary;
 use crate::seeds::SeedCounts;

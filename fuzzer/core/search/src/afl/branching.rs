@@ -97,9 +97,6 @@ fn aim(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 
 /// Where a branch starts, and how many steps that is before the end of the cell's step.
 fn draw_place(cx: &Context<'_>) -> (Place, u32) {
-    if cx.lacks(Part::Cells) {
-        return (Place::After, 0);
-    }
     if is_in_code(cx) {
         return (Place::JustBefore, 1);
     }

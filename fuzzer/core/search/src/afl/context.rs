@@ -4,10 +4,7 @@ use super::input::Candidate;
 use super::turn::Turn;
 use super::{Settings, State};
 use crate::archive::Archive;
-use crate::recipe::Recipe;
 use crate::strategy::Part;
-use libafl::corpus::{Corpus, CorpusId};
-use libafl::state::HasCorpus;
 use libafl::{Error, HasMetadata};
 use misrule_world::Rng;
 
@@ -16,7 +13,6 @@ pub(super) type Branching = fn(&mut Candidate, &mut Context<'_>) -> bool;
 
 /// The archive, the current turn, the settings and an RNG, for one mutation.
 pub(super) struct Context<'a> {
-    state: &'a State,
     pub(super) archive: &'a Archive,
     pub(super) turn: &'a Turn,
     pub(super) settings: &'a Settings,
@@ -27,20 +23,11 @@ impl<'a> Context<'a> {
     pub(super) fn new(state: &'a State, settings: &'a Settings, rng: Rng) -> Result<Self, Error> {
         let archive = state.metadata()?;
         let turn: &Turn = state.metadata()?;
-        Ok(Self { state, archive, turn, settings, rng })
+        Ok(Self { archive, turn, settings, rng })
     }
 
     /// Whether the strategy leaves this part out.
     pub(super) fn lacks(&self, part: Part) -> bool {
         self.settings.without == Some(part)
-    }
-
-    /// A random entry of the corpus.
-    pub(super) fn any_kept(&mut self) -> Option<&'a Recipe> {
-        let corpus = self.state.corpus();
-        // Entries are never removed, so their ids have no gaps.
-        let id = CorpusId(self.rng.below(corpus.count() as u32) as usize);
-        let testcase = corpus.get(id).ok()?.borrow();
-        self.archive.recipe(testcase.input().as_ref()?.recipe.id)
     }
 }

@@ -193,7 +193,7 @@ impl<'a> WorldExecutor<'a> {
     }
 }
 
-/// Plays a recipe's script, and then lets the strategy pick.
+/// Lets the strategy pick, until the route ends.
 struct StrategyChooser<'a, 'r> {
     route: &'a mut Route<'r>,
     strategy: &'a RefCell<Box<dyn Strategy>>,
@@ -206,9 +206,7 @@ impl Chooser for StrategyChooser<'_, '_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
         let enabled = run.enabled();
-        if let Some(choice) = self.route.advance(enabled)?.scripted(enabled) {
-            return Some(choice);
-        }
+        self.route.advance(enabled)?;
         let choice = self.strategy.borrow_mut().pick(run, &mut self.rng)?;
         debug_assert!(
             is_allowed(choice, enabled),

@@ -10,7 +10,7 @@ pub(crate) struct Candidate {
     pub(crate) recipe: Recipe,
     /// How many steps to run after the recipe's origin, at most.
     pub(crate) steps: u32,
-    /// Who draws the choices after the recipe's script.
+    /// Who draws the choices.
     pub(crate) picker: Picker,
     /// Whether lenses compute coverage for the execution.
     pub(crate) is_keyed: bool,
@@ -36,8 +36,6 @@ pub(crate) enum Picker {
     /// The sampler, seeded by the recipe.
     #[default]
     Recipe,
-    /// Like `Recipe`, but the execution is kept as a list of choices, for mutators that edit such lists.
-    Listed,
     /// The campaign's strategy. Such an execution cannot be drawn again, so it is kept as a list of choices.
     Strategy,
 }

@@ -20,13 +20,13 @@ use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError};
 use crate::counts::Counts;
 use crate::hill_climbing::Climber;
-use crate::mutate::MutatorYield;
+use crate::mutator_yield::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Mutation, Recipe};
 use crate::seeds::Seed;
 use crate::signal::{times_counted, times_reached};
 use crate::snapshots::Snapshots;
-use crate::strategy::{Mutants, Part, Plan, Source, Strategy, steps_cost};
+use crate::strategy::{Plan, Source, Strategy, steps_cost};
 use crate::summary::Summary;
 use crate::varying::{CombinationSampler, Worlds};
 use boot_seeds::BootSeeds;
@@ -154,13 +154,13 @@ impl<'a> FuzzLoop<'a> {
             shard,
         } = start;
         let varied = &campaign.options.varied;
-        let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
-        let climber = Climber::new(campaign, settings.mutants, settings.without, settings.seed);
+        let depth_max = if settings.is_guided { settings.steps_max } else { 0 };
+        let climber =
+            if settings.is_guided { Climber::new(campaign, settings.seed) } else { Climber::default() };
         let observer = RunObserver {
             finds_per_point: campaign.finds_per_point(),
             climbed_lenses: climber.lenses(),
             depth_max,
-            keeps_only_ends: settings.without == Some(Part::Cells),
             saturated: saturated.clone(),
             ..RunObserver::default()
         };
@@ -292,9 +292,7 @@ impl<'a> FuzzLoop<'a> {
             combination: seed.combination,
             ..Recipe::root(id, DiskStats::default())
         };
-        let is_edited = self.executor.settings.mutants == Some(Mutants::Edits);
-        let picker = if is_edited { Picker::Listed } else { Picker::Recipe };
-        self.evaluate(&Candidate { recipe, steps: u32::MAX, picker, is_keyed: true, ..Candidate::default() })
+        self.evaluate(&Candidate { recipe, steps: u32::MAX, is_keyed: true, ..Candidate::default() })
     }
 
     /// Executes an input that no strategy has planned. Returns whether that is a solution.

@@ -27,8 +27,6 @@ pub(crate) struct RunObserver {
     pub(crate) observed: Observed,
     /// Steps this deep are not kept, since no branch fits after them; 0 if the strategy keeps no schedules.
     pub(crate) depth_max: u32,
-    /// Whether the only cell is the end of a seed.
-    pub(crate) keeps_only_ends: bool,
     /// The first executions that reach a point, up to this many, are finds.
     pub(crate) finds_per_point: u64,
     /// Bit set of the lenses whose cells a climb may start from.
@@ -62,9 +60,6 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         observed.has_climbed = false;
         if !observed.is_keyed {
             return Ok(());
-        }
-        if self.keeps_only_ends {
-            observed.keep_only_end(input.recipe.parent().is_none());
         }
         let archive = state.metadata_mut::<Archive>()?;
         archive.start_run();

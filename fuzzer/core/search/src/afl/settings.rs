@@ -7,9 +7,9 @@ use crate::measuring::Measuring;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
-use crate::strategy::{Mutants, Part, StrategyEntry};
+use crate::strategy::{Part, StrategyEntry};
 use misrule_engine::{Copier, IfDisabled, Mode, Numbers, tactics_in};
-use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
+use misrule_world::{Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
 /// This many consecutive roots share a seed, because only those can start from copies of the same nodes.
 const ROOTS_PER_SEED: u64 = 8;
@@ -22,8 +22,6 @@ pub(crate) struct Settings {
     /// The seed of the target's own draws. All tasks share it, so that a recipe means the same in each.
     pub(super) draw_seed: u64,
     pub(crate) nodes: NodeId,
-    pub(crate) clients: u8,
-    pub(crate) contract: Contract,
     pub(crate) faults: FaultProfile,
     conformance: Conformance,
     /// Whether a specification follows every execution.
@@ -55,7 +53,8 @@ pub(crate) struct Settings {
     pub(crate) predicates: Option<u8>,
     /// The position of the lens for places in the target's code.
     pub(crate) places: Option<u8>,
-    pub(crate) mutants: Option<Mutants>,
+    /// Whether the strategy keeps schedules, and branches from them.
+    pub(crate) is_guided: bool,
     pub(crate) without: Option<Part>,
     pub(crate) measuring: Option<Measuring>,
 }
@@ -75,8 +74,6 @@ impl Settings {
             seed,
             draw_seed,
             nodes: enabled.nodes,
-            clients: enabled.clients,
-            contract: enabled.contract,
             faults: options.faults,
             conformance: options.conformance,
             is_followed: Following::of(campaign) == Following::Always,
@@ -100,7 +97,7 @@ impl Settings {
                 .iter()
                 .position(|lens| Some(&**lens) == tactics.lens_of_places())
                 .map(|at| at as u8),
-            mutants: strategy.mutants,
+            is_guided: strategy.is_guided,
             without: strategy.without,
             measuring: None,
         }

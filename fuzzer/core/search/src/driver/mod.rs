@@ -114,7 +114,7 @@ impl Driver {
     }
 
     /// The next choice of the script, fitted to the state.
-    pub(crate) fn scripted(&mut self, enabled: &Enabled) -> Option<Choice> {
+    fn scripted(&mut self, enabled: &Enabled) -> Option<Choice> {
         let mut choice = enabled.fitted(self.script.pop_front()?);
         if let Choice::Request { node, operation, argument, .. } = &mut choice
             && let Some((_, kind)) = enabled.operations.get(usize::from(*operation))

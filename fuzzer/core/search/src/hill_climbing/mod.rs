@@ -24,7 +24,6 @@ pub(crate) use attempt::{Attempt, draw_aim};
 
 use crate::archive::{Archive, Exemplar, Reached, Visit};
 use crate::campaign::Campaign;
-use crate::strategy::{Mutants, Part};
 use misrule_world::{Key, Rng, mix};
 use power_schedule::{Objective, PowerSchedule};
 
@@ -76,16 +75,8 @@ impl Default for Climber {
 }
 
 impl Climber {
-    /// The climber of a task with this seed. Only a strategy that branches from cells climbs.
-    pub(crate) fn new(
-        campaign: &Campaign<'_>,
-        mutants: Option<Mutants>,
-        without: Option<Part>,
-        seed: u64,
-    ) -> Self {
-        if mutants != Some(Mutants::Branches) || matches!(without, Some(Part::Climbing | Part::Cells)) {
-            return Self::default();
-        }
+    /// The climber of a task with this seed.
+    pub(crate) fn new(campaign: &Campaign<'_>, seed: u64) -> Self {
         let mut rng = Rng::new(mix(seed ^ SALT));
         Self { schedule: PowerSchedule::of(campaign, &mut rng), rng, ..Self::default() }
     }

@@ -8,7 +8,7 @@
 use super::pct::Pct;
 use super::random::Random;
 use super::rounds::Rounds;
-use super::{Context, Part, Plan, Source, Strategy, steps_cost};
+use super::{Context, Plan, Source, Strategy, steps_cost};
 use crate::archive::Archive;
 use misrule_engine::Execution;
 use misrule_world::{Choice, Rng, Run};
@@ -47,6 +47,8 @@ impl Shares {
     const LATE: Self = Self { roots: 14, mutants: 32, rounds: 16, walks: 1 };
     /// For a scenario, and for targets whose tactics ask for it.
     const GUIDED_AT_ONCE: Self = Self { roots: 32, mutants: 32, rounds: 0, walks: 0 };
+    /// `frontier` runs roots only to supply the schedules to mutate.
+    const FRONTIER: Self = Self { roots: 16, mutants: 48, rounds: 0, walks: 0 };
 }
 
 struct Member {
@@ -93,12 +95,7 @@ impl Mixed {
 
     /// Guided search alone.
     pub(super) fn frontier(cx: Context) -> Self {
-        let roots = match cx.without {
-            Some(Part::Cells) => 0,
-            Some(Part::Random) => 1,
-            _ => 16,
-        };
-        Self::with(Shares { roots, mutants: 64 - roots, rounds: 0, walks: 0 }, cx)
+        Self::with(Shares::FRONTIER, cx)
     }
 
     fn with(shares: Shares, Context { faults, steps_max, .. }: Context) -> Self {
@@ -142,7 +139,7 @@ impl Strategy for Mixed {
                 member.planned.get_or_insert_with(|| Plan { keys: false, ..strategy.plan(archive, rng) });
             }
         }
-        let can_mutate = archive.has_recipes() && (self.members[0].share == 0 || archive.runs() >= ROOTS_MIN);
+        let can_mutate = archive.has_recipes() && archive.runs() >= ROOTS_MIN;
         let able = (0..).zip(&self.members).filter(|(_, it)| can_mutate || it.source != Source::Mutant);
         let now = able.min_by_key(|(_, member)| member.due()).map_or(0, |(at, _)| at);
         self.now = Some(now);

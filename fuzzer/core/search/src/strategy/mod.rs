@@ -13,7 +13,6 @@ mod task_sizing;
 
 pub(crate) use task_sizing::TaskSizing;
 
-pub(crate) use table::Mutants;
 pub use table::{DefaultLenses, STRATEGIES, StrategyEntry, VARIANTS};
 
 use crate::archive::Archive;
@@ -79,10 +78,6 @@ pub(crate) enum Part {
     Picking,
     /// The mutator `extend`.
     Extension,
-    /// Short branches from new points.
-    Climbing,
-    /// Nearly all executions from the start.
-    Random,
     /// Actions, and faults inside a step.
     Mutants,
     /// Acting on the node that a cell's predicates name.
@@ -92,8 +87,6 @@ pub(crate) enum Part {
     /// Branches of several lengths.
     Suffixes,
     Snapshots,
-    /// All cells but the ends of the seeds, and all executions from the start.
-    Cells,
 }
 
 /// The arguments of a strategy's constructor.
@@ -105,7 +98,6 @@ struct Context {
     /// Whether lenses run in every execution of `rounds` within `mixed`.
     watches_all: bool,
     is_guided_at_once: bool,
-    without: Option<Part>,
 }
 
 /// Whether the contract allows a choice in this state. Strategies pick no others.

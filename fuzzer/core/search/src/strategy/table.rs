@@ -1,6 +1,6 @@
 //! The strategies by name.
 
-use super::baselines::{BonusMaxRl, Corpus, Mallory, ModelFuzz, Pos};
+use super::baselines::{BonusMaxRl, Mallory, ModelFuzz, Pos};
 use super::exhaustive::Exhaustive;
 use super::mixed::Mixed;
 use super::pct::Pct;
@@ -20,15 +20,6 @@ pub enum DefaultLenses {
     Named(&'static str),
 }
 
-/// How a strategy changes kept schedules.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mutants {
-    /// Branches from recipes, in `afl::branching`.
-    Branches,
-    /// Edits lists of choices, in `mutate`.
-    Edits,
-}
-
 /// A strategy by its name.
 #[derive(Clone, Copy, Debug)]
 pub struct StrategyEntry {
@@ -41,7 +32,8 @@ pub struct StrategyEntry {
     /// Whether it exists only to be compared with others, so that lists for users leave it out.
     pub is_for_experiments: bool,
     pub(crate) task_sizing: TaskSizing,
-    pub(crate) mutants: Option<Mutants>,
+    /// Whether it keeps schedules, and branches from them.
+    pub(crate) is_guided: bool,
     pub(crate) without: Option<Part>,
     make: fn(Context) -> Box<dyn Strategy>,
 }
@@ -60,12 +52,7 @@ impl StrategyEntry {
     /// Whether the strategy supports varied settings. It does not if it carries choices or states from one
     /// execution to the next.
     pub fn can_vary(&self) -> bool {
-        self.task_sizing != TaskSizing::Whole && self.mutants != Some(Mutants::Edits)
-    }
-
-    /// Whether its lenses may change during a campaign.
-    pub fn can_adapt(&self) -> bool {
-        self.mutants == Some(Mutants::Branches) && self.without != Some(Part::Cells)
+        self.task_sizing != TaskSizing::Whole
     }
 
     /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max`
@@ -77,27 +64,12 @@ impl StrategyEntry {
         generation: u32,
         watches_all: bool,
     ) -> Box<dyn Strategy> {
-        (self.make)(Context {
-            faults,
-            steps_max,
-            generation,
-            watches_all,
-            is_guided_at_once: false,
-            without: self.without,
-        })
+        (self.make)(Context { faults, steps_max, generation, watches_all, is_guided_at_once: false })
     }
 
     /// The strategy with shares that are the same in each generation.
     pub(crate) fn make_guided_at_once(&self, faults: FaultProfile, steps_max: u32) -> Box<dyn Strategy> {
-        let without = self.without;
-        (self.make)(Context {
-            faults,
-            steps_max,
-            generation: 1,
-            watches_all: true,
-            is_guided_at_once: true,
-            without,
-        })
+        (self.make)(Context { faults, steps_max, generation: 1, watches_all: true, is_guided_at_once: true })
     }
 }
 
@@ -112,19 +84,18 @@ const fn unguided(
         default_lenses: DefaultLenses::Nothing,
         is_for_experiments: false,
         task_sizing: TaskSizing::Long,
-        mutants: None,
+        is_guided: false,
         without: None,
         make,
     }
 }
 
-const fn frontier(name: &'static str, about: &'static str, without: Option<Part>) -> StrategyEntry {
+const fn frontier(name: &'static str, about: &'static str) -> StrategyEntry {
     let entry = unguided(name, about, |cx| Box::new(Mixed::frontier(cx)));
     StrategyEntry {
         default_lenses: DefaultLenses::Standard,
         task_sizing: TaskSizing::Short,
-        mutants: Some(Mutants::Branches),
-        without,
+        is_guided: true,
         ..entry
     }
 }
@@ -139,24 +110,22 @@ const fn for_experiments(entry: StrategyEntry) -> StrategyEntry {
     StrategyEntry { is_for_experiments: true, ..entry }
 }
 
-const fn variant(name: &'static str, about: &'static str, without: Option<Part>) -> StrategyEntry {
-    for_experiments(frontier(name, about, without))
+const fn variant(name: &'static str, about: &'static str, without: Part) -> StrategyEntry {
+    for_experiments(StrategyEntry { without: Some(without), ..frontier(name, about) })
 }
 
 /// The strategies, the default first.
-pub const STRATEGIES: [StrategyEntry; 12] = [
+pub const STRATEGIES: [StrategyEntry; 11] = [
     StrategyEntry {
         make: |cx| Box::new(Mixed::new(cx)),
         ..frontier(
             "mixed",
             "the default: mostly `rounds` for a short while, then half guided; some `random` and `pct`",
-            None,
         )
     },
     frontier(
         "frontier",
         "returns to rare states and tries each kind of action there; a quarter `rounds` from the start",
-        None,
     ),
     unguided(
         "rounds",
@@ -177,16 +146,6 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
         "random priorities, redrawn for what races with the step that runs (Yuan et al. 2018)",
         |cx| Box::new(Pos::new(cx.faults, cx.steps_max)),
     )),
-    StrategyEntry {
-        is_for_experiments: true,
-        mutants: Some(Mutants::Edits),
-        make: |cx| Box::new(Corpus::new(cx.faults, cx.steps_max)),
-        ..frontier(
-            "corpus",
-            "deletes, moves and inserts choices in kept schedules, as AFL does with bytes",
-            None,
-        )
-    },
     published(
         "message",
         unguided(
@@ -227,33 +186,22 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
     },
 ];
 
-/// Variants of `frontier`, for ablation experiments.
-pub const VARIANTS: [StrategyEntry; 11] = [
-    variant("directed", "another name for `frontier`", None),
-    variant(
-        "frontier-without-picking",
-        "returns to any coverage point, not to rare ones",
-        Some(Part::Picking),
-    ),
+/// Variants of `frontier`, for the ablation experiments of `benches/search`. The one without snapshots also
+/// serves targets that cannot have any.
+pub const VARIANTS: [StrategyEntry; 7] = [
+    variant("frontier-without-picking", "returns to any coverage point, not to rare ones", Part::Picking),
     variant(
         "frontier-without-extension",
         "never lengthens a branch that begins with a replay",
-        Some(Part::Extension),
+        Part::Extension,
     ),
-    variant("frontier-without-climbing", "makes no short tries from new points", Some(Part::Climbing)),
-    variant("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
-    variant(
-        "frontier-without-mutants",
-        "takes no actions, and puts no fault inside a step",
-        Some(Part::Mutants),
-    ),
+    variant("frontier-without-mutants", "takes no actions, and puts no fault inside a step", Part::Mutants),
     variant(
         "frontier-without-aiming",
         "actions hit the node that ran, not the one that predicates name",
-        Some(Part::Aiming),
+        Part::Aiming,
     ),
-    variant("frontier-without-tuning", "never mutates the parameters of the sampler", Some(Part::Tuning)),
-    variant("frontier-without-suffixes", "all branches have one length", Some(Part::Suffixes)),
-    variant("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),
-    variant("frontier-without-cells", "only continues the schedules of --corpus", Some(Part::Cells)),
+    variant("frontier-without-tuning", "never mutates the parameters of the sampler", Part::Tuning),
+    variant("frontier-without-suffixes", "all branches have one length", Part::Suffixes),
+    variant("frontier-without-snapshots", "every return is a replay", Part::Snapshots),
 ];

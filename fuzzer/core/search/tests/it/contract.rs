@@ -120,23 +120,15 @@ impl Checker<Writers> for Distinct {
 #[ignore = "slow"]
 fn mutants_never_use_a_fresh_value_twice() {
     let target = target("writers", |_| Ok((Writers::new(), Distinct::default())));
-    for guidance in ["frontier", "corpus"] {
-        let options = Options {
-            guidance: guidance.to_owned(),
-            stop_after_executions: Some(1_500),
-            steps_max: 60,
-            ..Options::default()
-        };
-        let outcome = run(&target, &setup(&target, &[], &["trace"]), &options);
-        assert_eq!(outcome.failures, [], "{guidance}");
-        assert!(
-            outcome
-                .summary
-                .mutators
-                .iter()
-                .any(|it| ["act", "splice-at-cell"].contains(&&*it.name) && it.executions > 10)
-        );
-    }
+    let options = Options {
+        guidance: "frontier".to_owned(),
+        stop_after_executions: Some(1_500),
+        steps_max: 60,
+        ..Options::default()
+    };
+    let outcome = run(&target, &setup(&target, &[], &["trace"]), &options);
+    assert_eq!(outcome.failures, []);
+    assert!(outcome.summary.mutators.iter().any(|it| it.name == "act" && it.executions > 10));
 }
 
 #[test]

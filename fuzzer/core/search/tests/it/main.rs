@@ -8,7 +8,6 @@ mod contract;
 mod exhaustive;
 mod granularity;
 mod minimizing;
-mod mutators;
 mod needs;
 mod network;
 mod random;

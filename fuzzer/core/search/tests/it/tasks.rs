@@ -125,8 +125,7 @@ fn totals_count_tasks_that_end_out_of_order_or_are_stopped() {
 fn workers_do_not_change_a_guided_campaign_with_or_without_snapshots() {
     let target = misrule_kv::kv();
     let setup = setup(&target, &[], &["delivery@impl", "shape"]);
-    for (guidance, replays) in [("frontier", false), ("frontier-without-snapshots", true), ("corpus", false)]
-    {
+    for (guidance, replays) in [("frontier", false), ("frontier-without-snapshots", true)] {
         let options = Options { guidance: guidance.to_owned(), shards: 2, steps_max: 100, ..options(300) };
         let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
         let alone = run(&target, &setup, &options).summary;

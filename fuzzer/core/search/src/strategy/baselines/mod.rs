@@ -1,13 +1,11 @@
 //! Published strategies, for comparison.
 
 mod bonus_max_rl;
-mod corpus;
 mod mallory;
 mod modelfuzz;
 mod pos;
 
 pub(super) use bonus_max_rl::BonusMaxRl;
-pub(super) use corpus::Corpus;
 pub(super) use mallory::Mallory;
 pub(super) use modelfuzz::ModelFuzz;
 pub(super) use pos::Pos;
