@@ -1,6 +1,6 @@
 //! Branches from snapshots equal their replays, and workers return to states as one process does.
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, json};
 
 #[test]
 #[ignore = "slow"]
@@ -35,26 +35,4 @@ fn a_campaign_resumes_with_another_use_of_snapshots() {
         whole["corpus_digest"].is_string() && resumed["corpus_digest"] == whole["corpus_digest"],
         "{resumed}"
     );
-}
-
-#[test]
-#[ignore = "slow"]
-fn nightly_the_granularity_adapts_alike_with_workers_and_across_a_resume() {
-    let folder = Folder::new("granularity");
-    let fuzz = "fuzz two-phase-commit --strategy frontier --contract fifo,no-crash --steps-max 40 \
-        --shards 2 --seed 1";
-    let whole = json(&folder.run(&format!("{fuzz} --lens shape,adaptive --workers 0 --steps 300000 --json")));
-    let granularity = &whole["granularity"];
-    assert_eq!(granularity["changes"][0]["lens"], "cell-order", "{whole}");
-    assert!(whole["cells"]["cell-order"].as_u64() > Some(0), "{whole}");
-    folder.run(&format!("{fuzz} --lens shape,adaptive --workers 2 --steps 200000 --out run"));
-    let resumed = text(&folder.run("fuzz --resume run --steps 300000 --workers 2").stdout);
-    assert!(resumed.contains(whole["corpus_digest"].as_str().unwrap()), "{resumed}");
-    assert!(resumed.contains("\nguiding    shape, cell-order"), "{resumed}");
-    let page = std::fs::read_to_string(folder.path().join("run/report.html")).unwrap();
-    assert!(page.contains("guided by shape, cell-order"));
-    assert!(text(&folder.run("lens run").stdout).contains("cell-order"));
-    let fixed = json(&folder.run(&format!("{fuzz} --lens shape --workers 0 --steps 300000 --json")));
-    assert_eq!(fixed["granularity"].to_string(), r#"{"changes":[],"guiding":["shape"]}"#);
-    assert_eq!(folder.run("fuzz kv --strategy rounds --lens adaptive").status.code(), Some(64));
 }

@@ -39,7 +39,7 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
         // Variants of `frontier` run on one target with snapshots.
         for strategy in strategies.iter().filter(|name| target == "kv" || !name.starts_with("frontier-")) {
             let line =
-                format!("fuzz {target} --guidance {strategy} --seed 7 --steps 2000 --stop-after 0 --json");
+                format!("fuzz {target} --strategy {strategy} --seed 7 --steps 2000 --stop-after 0 --json");
             let (first, second) = (json(&folder, &line), json(&folder, &line));
             assert_eq!(first["corpus_digest"], second["corpus_digest"], "{line}");
             assert_eq!(first["steps"], second["steps"], "{line}");
@@ -63,20 +63,14 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
             let line = format!("fuzz {target} --lens {lens} --seed 7 --steps 2000 --stop-after 0 --json");
             assert!(json(&folder, &line)["cells"][&lens].as_u64().unwrap() > 0, "{line}");
         }
-        // Edges need a build of their own, and the others a target with goals and predicates.
-        let of_kv = ["goals", "all-predicates", "two-nodes"];
+        // Edges need a build of their own, and goals a target that has some.
         for signal in names(&list, "signals", "name")
             .into_iter()
-            .filter(|signal| signal != "edges" && (!of_kv.contains(&signal.as_str()) || target == "kv"))
+            .filter(|signal| signal != "edges" && (signal != "goals" || target == "kv"))
         {
-            let beside = match signal.as_str() {
-                "cell-order" => ",shape",
-                "all-predicates" | "two-nodes" => ",predicates",
-                _ => "",
-            };
             let line = format!(
-                "fuzz {target} --guidance frontier --lens {signal}{beside} --seed 7 --steps 2000 \
-                 --stop-after 0 --json"
+                "fuzz {target} --strategy frontier --lens {signal} --seed 7 --steps 2000 --stop-after 0 \
+                 --json"
             );
             let (first, second) = (json(&folder, &line), json(&folder, &line));
             assert_eq!(first["corpus_digest"], second["corpus_digest"], "{line}");

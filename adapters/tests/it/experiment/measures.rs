@@ -10,8 +10,6 @@ fn each_campaign_is_measured_whatever_guides_it() {
     let cases = [
         ("--strategy frontier --lens branches --executions 300", "predicates"),
         ("--strategy frontier --lens waiting@impl,goals --executions 30", "pairs"),
-        // This signal reads the keys of all other lenses in its world.
-        ("--strategy frontier --lens waiting,cell-order --executions 60", "pairs"),
         ("--vary all --executions 10", "pairs"),
     ];
     for (at, (search, measure)) in cases.into_iter().enumerate() {

@@ -6,7 +6,7 @@ use crate::kept::KeptExecution;
 use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::{FINDS_PER_POINT, Seed};
-use crate::signal::{DISABLED_LENS, GOALS, open};
+use crate::signal::{GOALS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use crate::until::FailureNames;
@@ -74,8 +74,6 @@ pub struct Options {
     pub shards: u32,
     /// Name of the strategy.
     pub guidance: String,
-    /// The lenses that are added when coverage stalls. With none, the granularity is fixed.
-    pub refinements: Vec<String>,
     /// Which faults are drawn.
     pub faults: FaultProfile,
     /// The settings and contracts that executions draw.
@@ -127,7 +125,6 @@ impl Default for Options {
             seed: 1,
             shards: Self::SHARDS,
             guidance: crate::STRATEGIES[0].name.to_owned(),
-            refinements: Vec::new(),
             faults: FaultProfile::Default,
             varied: Varied::default(),
             stop_after_executions: None,
@@ -205,25 +202,8 @@ impl Campaign<'_> {
 
     /// Opens a world for this combination.
     pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, SetupError> {
-        let setup = self.setup_of(combination)?;
-        let run = open(self.target, &setup).or_else(|_| self.open_supported_lenses(setup))?;
+        let run = open(self.target, &self.setup_of(combination)?)?;
         Ok(if self.target.has_atomic_steps { Box::new(AtomicSteps { run }) } else { run })
-    }
-
-    /// Opens a world without the refinements that the target refuses. These settings must still open, because
-    /// the archive may have recipes that use them.
-    fn open_supported_lenses(&self, mut setup: Setup) -> Result<Box<dyn Run>, SetupError> {
-        let first = setup.lenses.iter().position(|lens| self.options.refinements.contains(lens));
-        let refinements = setup.lenses.split_off(first.unwrap_or(setup.lenses.len()));
-        let mut run = open(self.target, &setup)?;
-        for (at, lens) in (setup.lenses.len()..).zip(refinements) {
-            setup.lenses.push(lens);
-            match open(self.target, &setup) {
-                Ok(finer) => run = finer,
-                Err(_) => DISABLED_LENS.clone_into(&mut setup.lenses[at]),
-            }
-        }
-        Ok(run)
     }
 
     /// Whether failures count as they arrive, instead of in task order. Tasks of a slow target take long, so

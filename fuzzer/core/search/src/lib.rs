@@ -20,8 +20,6 @@
 //! | sampler | draws the choices of an execution from a seed |
 //! | tuning | the parameters of a sampler, and the weights of operations |
 //! | action | one thing that a branch does to a node, such as a reboot or a request |
-//! | refinement | a lens that is added when coverage stalls |
-//! | saturated | said of a facet that has too many cells to guide the search |
 //! | keyed | said of an execution for which lenses compute keys |
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step, its origin |
@@ -45,7 +43,6 @@ mod coverage;
 mod driver;
 mod following;
 mod found;
-mod granularity;
 mod hill_climbing;
 mod job;
 mod kept;
@@ -80,7 +77,6 @@ pub use campaign::{
 pub use coverage::{FacetKeys, Point, Sample};
 pub use following::{FOLLOWED_ONE_IN, WORK_PER_STEP};
 pub use found::Found;
-pub use granularity::{ADAPTIVE, Change, Granularity, refinements};
 pub use job::{Done, Job, Work};
 pub use kept::KeptExecution;
 pub use mutator_yield::MutatorYield;
@@ -88,7 +84,7 @@ pub use outline::Outline;
 pub use recovery::{RecoverySummary, RecoveryWhen};
 pub use seeds::{FINDS_PER_POINT, Find, SEVERAL_UNTIL, Seed, SeedCounts};
 pub use signal::{
-    CELL_ORDER, COMMON_SIGNALS, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached,
+    COMMON_SIGNALS, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached,
 };
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};
 pub use snapshots::Snapshots;

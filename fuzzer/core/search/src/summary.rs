@@ -3,7 +3,6 @@
 use crate::behavior::BehaviorDiff;
 use crate::counts::{Counts, add_faults};
 use crate::coverage::{FacetKeys, Sample};
-use crate::granularity::Granularity;
 use crate::kept::KeptExecution;
 use crate::mutator_yield::MutatorYield;
 use crate::observed::Observed;
@@ -33,10 +32,8 @@ pub struct Summary {
     pub snapshots: SnapshotCounts,
     /// Which functions of servers have run.
     pub functions: FunctionCoverage,
-    /// The setup's lenses, and the refinements that were added.
+    /// The setup's lenses.
     pub lenses: Vec<String>,
-    /// When refinements were added, and which facets are saturated.
-    pub granularity: Granularity,
     /// Cells of each lens.
     pub cells: Vec<usize>,
     /// Keys of each lens that were not kept because it was full.

@@ -5,7 +5,6 @@ use crate::archive::{Archive, ArchiveDelta};
 use crate::campaign::{Campaign, Progress};
 use crate::following::SpecCost;
 use crate::found::Found;
-use crate::granularity::Granularity;
 use crate::outline::Outlines;
 use crate::seeds::Find;
 use crate::summary::Summary;
@@ -38,8 +37,6 @@ pub struct Task {
     pub(crate) seeds: Range<usize>,
     /// The coverage that it starts from.
     pub(crate) archive: Archive,
-    /// Which lenses guide it.
-    pub(crate) granularity: Granularity,
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     /// Whether more time has withdrawn a verdict so far.

@@ -48,7 +48,7 @@ use libafl_bolts::tuples::Handled;
 use misrule_engine::sampler::DiskStats;
 use misrule_engine::{Combination, Fingerprint};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, FacetId, Rng, Run, bits, mix};
+use misrule_world::{Choice, Rng, Run, bits, mix};
 use mutators::Stack;
 use observer::RunObserver;
 use scheduler::CellScheduler;
@@ -83,8 +83,6 @@ pub(crate) struct Start<'a> {
     pub(crate) archive: Archive,
     pub(crate) seen: Seen,
     pub(crate) focus: Option<Focus>,
-    /// The facets that have too many cells to guide the search.
-    pub(crate) saturated: Vec<FacetId>,
     pub(crate) snapshots: &'a mut Snapshots,
     pub(crate) campaign: &'a Campaign<'a>,
     pub(crate) generation: u32,
@@ -147,7 +145,6 @@ impl<'a> FuzzLoop<'a> {
             archive,
             seen,
             focus,
-            saturated,
             snapshots,
             campaign,
             generation,
@@ -161,7 +158,6 @@ impl<'a> FuzzLoop<'a> {
             finds_per_point: campaign.finds_per_point(),
             climbed_lenses: climber.lenses(),
             depth_max,
-            saturated: saturated.clone(),
             ..RunObserver::default()
         };
         let mut feedback = CellFeedback(observer.handle());
@@ -170,7 +166,7 @@ impl<'a> FuzzLoop<'a> {
         let corpus = InMemoryCorpus::new();
         let solutions = InMemoryCorpus::new();
         let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
-        let scheduler = CellScheduler::new(settings, observer.handle(), focus, saturated);
+        let scheduler = CellScheduler::new(settings, observer.handle(), focus);
         let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
         for recipe in archive.kept() {
             let id = state.corpus_mut().add(Testcase::new(Candidate::kept(recipe.clone())))?;

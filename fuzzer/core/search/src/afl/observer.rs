@@ -11,7 +11,6 @@ use libafl::observers::Observer;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::Named;
 use libafl_bolts::tuples::{Handle, MatchName, MatchNameRef};
-use misrule_world::FacetId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -31,8 +30,6 @@ pub(crate) struct RunObserver {
     pub(crate) finds_per_point: u64,
     /// Bit set of the lenses whose cells a climb may start from.
     pub(crate) climbed_lenses: u64,
-    /// The facets whose keys do not count.
-    pub(crate) saturated: Vec<FacetId>,
 }
 
 /// The last execution, for feedbacks and the scheduler.
@@ -74,9 +71,6 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                 depth.saturating_mul(REPLAYS_PER_TURN)
             };
             for key in keys.by_ref().take(step.keys as usize) {
-                if self.saturated.contains(&(key.lens, key.facet)) {
-                    continue;
-                }
                 let novelty = archive.record_key(*key, root);
                 let (Novelty::New(cell) | Novelty::Known(cell)) = novelty else { continue };
                 let is_new = novelty == Novelty::New(cell);

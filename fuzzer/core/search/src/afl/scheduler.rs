@@ -42,8 +42,6 @@ pub(super) struct CellScheduler {
     observer: Handle<RunObserver>,
     settings: Settings,
     focus: Option<Focus>,
-    /// The facets that get a turn only if no other can.
-    saturated: Vec<FacetId>,
     /// The corpus entry of each recipe, by the recipe's id.
     entries: FxHashMap<u64, CorpusId>,
     /// For each facet, the cost of its branches in this task.
@@ -57,18 +55,12 @@ pub(super) struct CellScheduler {
 }
 
 impl CellScheduler {
-    pub(super) fn new(
-        settings: Settings,
-        observer: Handle<RunObserver>,
-        focus: Option<Focus>,
-        saturated: Vec<FacetId>,
-    ) -> Self {
+    pub(super) fn new(settings: Settings, observer: Handle<RunObserver>, focus: Option<Focus>) -> Self {
         Self {
             rng: Rng::new(mix(settings.seed ^ SALT)),
             observer,
             settings,
             focus,
-            saturated,
             entries: FxHashMap::default(),
             spent: BTreeMap::new(),
             climbing: None,
@@ -83,8 +75,7 @@ impl CellScheduler {
         let mut facets: Vec<FacetId> = archive.facets().map(|(facet, _)| facet).collect();
         facets.sort_by_cached_key(|facet| {
             let is_over_share = Some(*facet) == self.settings.growth && exceeds_share(*facet, archive);
-            let is_last = is_over_share || self.saturated.contains(facet);
-            (is_last, self.spent_on_lens(facet.0), self.weighted_cost(*facet))
+            (is_over_share, self.spent_on_lens(facet.0), self.weighted_cost(*facet))
         });
         facets
     }

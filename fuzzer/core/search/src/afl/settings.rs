@@ -2,13 +2,13 @@
 
 use crate::campaign::{Campaign, Conformance};
 use crate::following::Following;
-use crate::granularity::predicates_among;
 use crate::measuring::Measuring;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
 use crate::strategy::{Part, StrategyEntry};
 use misrule_engine::{Copier, IfDisabled, Mode, Numbers, tactics_in};
+use misrule_models::predicates::Granularity;
 use misrule_world::{Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
 /// This many consecutive roots share a seed, because only those can start from copies of the same nodes.
@@ -128,4 +128,10 @@ impl Settings {
         let model = conformance || (self.model_guides && keys);
         Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced }
     }
+}
+
+/// The position of the first lens of predicates.
+fn predicates_among(lenses: &[String]) -> Option<u8> {
+    let is_named = |full: &String| full.split('@').next().is_some_and(Granularity::is_named);
+    lenses.iter().position(is_named).map(|at| at as u8)
 }

@@ -14,7 +14,6 @@ pub(crate) struct ArchiveDelta {
     /// The recipes of these exemplars, with all ancestors: the receiver may have dropped some.
     recipes: Vec<Recipe>,
     runs: u64,
-    own: usize,
     beyond: Vec<u64>,
 }
 
@@ -36,7 +35,7 @@ impl<'de> Deserialize<'de> for Archive {
 
 impl From<ArchiveDelta> for Archive {
     fn from(delta: ArchiveDelta) -> Self {
-        let mut archive = Self::new(delta.own).with_room_for(delta.beyond.len() - delta.own);
+        let mut archive = Self::new(delta.beyond.len());
         archive.merge(&delta);
         archive
     }
@@ -70,7 +69,6 @@ impl Archive {
             recipes: self.lineages(&cells).into_iter().map(|recipe| Recipe::clone(recipe)).collect(),
             cells,
             runs: self.run - before.run,
-            own: self.own,
             beyond: self.beyond.iter().zip(&before.beyond).map(|(now, before)| now - before).collect(),
         }
     }

@@ -15,13 +15,13 @@ use std::sync::Arc;
 
 /// A lens keeps at most this many cells, and only counts further keys. Past a few thousand cells, a lens
 /// guides nothing.
-pub(crate) const CELLS_MAX: usize = 10_000;
+const CELLS_MAX: usize = 10_000;
 
 /// Exemplars of a cell. It keeps several, because executions that reach it differ in all that its lens
 /// ignores.
 const EXEMPLARS: u8 = 4;
-/// Only the first this many cells keep several exemplars. Later cells, and all cells of refinements, keep
-/// one. Every task receives the archive, so it must stay small.
+/// Only the first this many cells keep several exemplars. Later cells keep one. Every task receives the
+/// archive, so it must stay small.
 const CELLS_WITH_MANY: usize = 3_000;
 
 /// How new a reported key is to the archive.
@@ -47,8 +47,6 @@ pub struct Archive {
     facets: BTreeMap<FacetId, Vec<u32>>,
     /// For each lens, how many cells it has.
     counts: Vec<usize>,
-    /// How many lenses belong to the setup. The others are refinements.
-    own: usize,
     /// For each lens, how many keys were not kept because it was full.
     beyond: Vec<u64>,
     /// The recipes of the exemplars and their ancestors, by id.
@@ -60,12 +58,7 @@ pub struct Archive {
 impl Archive {
     /// An archive for this many lenses.
     pub fn new(lenses: usize) -> Self {
-        Self { counts: vec![0; lenses], beyond: vec![0; lenses], own: lenses, ..Self::default() }
-    }
-
-    /// An empty archive for the same lenses, plus this many refinements.
-    pub(crate) fn with_room_for(self, refinements: usize) -> Self {
-        Self { own: self.own, ..Self::new(self.own + refinements) }
+        Self { counts: vec![0; lenses], beyond: vec![0; lenses], ..Self::default() }
     }
 
     /// A new execution begins.
@@ -109,8 +102,7 @@ impl Archive {
             return None;
         }
         let at = self.cells.len() as u32;
-        let is_early = lens < self.own && self.counts[..self.own].iter().sum::<usize>() < CELLS_WITH_MANY;
-        let slots = if is_early { EXEMPLARS } else { 1 };
+        let slots = if self.cells.len() < CELLS_WITH_MANY { EXEMPLARS } else { 1 };
         self.counts[lens] += 1;
         let known = self.index.insert(key, at);
         debug_assert!(known.is_none(), "each key has one cell");
@@ -215,11 +207,6 @@ impl Archive {
     /// How many lenses the archive was made for.
     pub fn lenses(&self) -> usize {
         self.counts.len()
-    }
-
-    /// How many lenses belong to the setup. The others are refinements.
-    pub(crate) fn own_lenses(&self) -> usize {
-        self.own
     }
 
     /// How many cells a lens has.

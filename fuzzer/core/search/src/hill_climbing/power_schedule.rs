@@ -8,9 +8,9 @@ use super::budget::{Budget, Share};
 use super::energy;
 use crate::archive::{Archive, Cell};
 use crate::campaign::Campaign;
-use crate::granularity::is_general;
 use crate::signal::{ALONE, GOALS, SIGNALS};
 use misrule_engine::tactics_in;
+use misrule_models::predicates::{BRANCHES, Granularity};
 use misrule_world::{FacetId, Key, Rng};
 
 /// The climber ignores the coverage points of a lens with more cells. Such a lens tells all states apart, so
@@ -28,6 +28,9 @@ const LASTING_STREAK_MIN: u32 = 3;
 /// Picking reads all cells. So if it finds no objective, the next pick waits for new coverage, or until
 /// other executions have cost this much.
 const IDLE_STEPS: u64 = 2_000;
+
+/// The lenses that misrule derives for any target with a replicated log.
+const LOG_LENSES: [&str; 4] = ["delivery", "waiting", "pairs", "persistence"];
 
 /// The cell that the climber tries to get beyond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -188,10 +191,12 @@ impl PowerSchedule {
 impl LensKind {
     /// `None` for a signal that shows no progress.
     fn of(name: &str) -> Option<Self> {
+        let bare = name.split_once('@').map_or(name, |(bare, _)| bare);
+        let is_general = Granularity::is_named(bare) || bare == BRANCHES || LOG_LENSES.contains(&bare);
         match name {
             GOALS => Some(Self::Goals),
             _ if SIGNALS.iter().any(|(signal, _)| *signal == name) => None,
-            _ if is_general(name) => Some(Self::General),
+            _ if is_general => Some(Self::General),
             _ => Some(Self::Custom),
         }
     }

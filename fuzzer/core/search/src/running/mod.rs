@@ -139,10 +139,11 @@ impl TaskRunner<'_> {
         // Unless the search itself needs the specification, its world runs without one.
         let searches_alone = matches!(following, Following::Never | Following::Sampled);
         let unobserved = searches_alone.then(|| campaign.target.unobserved());
-        let lenses = task.granularity.open_lenses(&campaign.setup.lenses, &options.refinements);
-        let guiding = &Setup { lenses, ..campaign.setup.clone() };
+        let guiding = campaign.setup;
         let setup = &Setup { lenses: [&guiding.lenses, observer.measures()].concat(), ..guiding.clone() };
-        snapshots.prepare(&setup.lenses, options.snapshots == SnapshotUse::Off || task.has_differed);
+        if options.snapshots == SnapshotUse::Off || task.has_differed {
+            snapshots.turn_off();
+        }
         let searched =
             Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), setup, ..*campaign };
         let mut worlds = Worlds::default();
@@ -160,7 +161,6 @@ impl TaskRunner<'_> {
             archive: before.clone(),
             seen: Seen { counts: seen, has_withdrawn: task.has_withdrawn },
             focus: focus(campaign),
-            saturated: task.granularity.saturated().collect(),
             snapshots,
             campaign: &searched,
             generation,

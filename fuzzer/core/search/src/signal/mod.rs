@@ -5,7 +5,6 @@
 
 mod edges;
 mod event;
-mod finer;
 mod goals;
 mod happens_before;
 mod shape;
@@ -24,7 +23,7 @@ use shape::Shape;
 use trace::Trace;
 
 /// The signals that exist, with one sentence each. Any target has them.
-pub const SIGNALS: [(&str, &str); 8] = [
+pub const SIGNALS: [(&str, &str); 5] = [
     (SHAPE, "the kinds of a step's input, messages and disk operations; how many requests were answered"),
     (EDGES, "the code edges that a step ran; for a program built to count them (docs/reference/search.md)"),
     (
@@ -33,27 +32,15 @@ pub const SIGNALS: [(&str, &str); 8] = [
     ),
     ("trace", "the last three events of the execution, in order"),
     (GOALS, "the goals that a step reached, alone and in pairs (docs/guides/coverage.md)"),
-    (CELL_ORDER, "a coverage point of another lens, and the one before it at its node"),
-    (
-        ALL_PREDICATES,
-        "all predicates of a node, and each with the shape of the step; needs the lens `predicates`",
-    ),
-    (TWO_NODES, "a predicate of one node and one of another; needs the lens `predicates`"),
 ];
 
-/// The signals that a user may want. The others exist to be compared with these in experiments.
+/// The signals that a user may want. The others are baselines from the literature, for experiments.
 pub const COMMON_SIGNALS: [&str; 3] = [SHAPE, EDGES, GOALS];
 
 /// The name of the lens of code coverage.
 pub const EDGES: &str = "edges";
 /// The name of the signal of step shapes.
 pub const SHAPE: &str = "shape";
-/// The name of the signal that orders the points of the lenses before it.
-pub const CELL_ORDER: &str = "cell-order";
-pub(crate) const ALL_PREDICATES: &str = "all-predicates";
-pub(crate) const TWO_NODES: &str = "two-nodes";
-/// A placeholder for a disabled lens, so that the other lenses keep their positions.
-pub(crate) const DISABLED_LENS: &str = "none";
 
 /// Computes keys from the effects of a step.
 trait Signal {
@@ -87,7 +74,7 @@ pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
 /// # Errors
 /// Settings that conflict, a lens that the target does not have, or a signal that has nothing to read.
 pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-    let is_own = |name: &String| name != DISABLED_LENS && SIGNALS.iter().all(|(signal, _)| signal != name);
+    let is_own = |name: &String| SIGNALS.iter().all(|(signal, _)| signal != name);
     if setup.lenses.iter().all(is_own) {
         return target.open(setup);
     }
@@ -96,16 +83,9 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
                    cargo build --release --target-dir target/edges";
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
     }
-    if setup.lenses[0] == CELL_ORDER {
-        return Err(SetupError(format!("the lens `{CELL_ORDER}` needs another lens beside it")));
-    }
     let (positions, lenses) =
         (0..).zip(setup.lenses.iter().cloned()).filter(|(_, name)| is_own(name)).unzip();
     let run = target.open(&Setup { lenses, ..setup.clone() })?;
-    let reads_predicates = |name: &&String| [ALL_PREDICATES, TWO_NODES].contains(&name.as_str());
-    if let Some(name) = setup.lenses.iter().find(reads_predicates).filter(|_| run.tracker().is_none()) {
-        return Err(SetupError(format!("the lens `{name}` needs the lens `predicates` beside it")));
-    }
     let vocabulary = run.vocabulary();
     let signal = |(at, name): (u8, &String)| Some((at, named(name, setup, vocabulary)?));
     let signals = (0..).zip(&setup.lenses).filter_map(signal).collect();
@@ -119,9 +99,6 @@ fn named(name: &str, setup: &Setup, vocabulary: &Vocabulary) -> Option<Box<dyn S
         "happens-before" => Some(Box::new(HappensBefore::default())),
         "trace" => Some(Box::new(Trace::default())),
         GOALS => Some(Box::new(goals::Goals::new(setup))),
-        CELL_ORDER => Some(Box::new(finer::Order::default())),
-        ALL_PREDICATES => Some(Box::new(finer::AllPredicates)),
-        TWO_NODES => Some(Box::new(finer::TwoNodes::default())),
         _ => None,
     }
 }

@@ -104,10 +104,6 @@ impl<S: Clone> Cache<S> {
         }
     }
 
-    pub(super) fn into_states(mut self) -> impl Iterator<Item = S> {
-        std::iter::from_fn(move || self.0.pop_oldest()).map(|saved| saved.state)
-    }
-
     /// The sections to a point from the last snapshot on its path, or from the start.
     fn route<'a>(
         &mut self,

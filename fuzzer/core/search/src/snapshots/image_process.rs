@@ -10,7 +10,7 @@ use crate::observed::{KeyedStep, Observed};
 use crate::recipe::Recipe;
 use crate::recovery::Recoveries;
 use misrule_engine::{Combination, Execution, IfDisabled, Mode};
-use misrule_world::{Choice, Key, Report, Run, Setup, Watch};
+use misrule_world::{Choice, Key, Report, Run, Watch};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -20,8 +20,8 @@ type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 #[derive(Serialize, Deserialize)]
 #[expect(clippy::large_enum_variant, reason = "one exists at a time, on the stack")]
 pub(super) enum Request<'a> {
-    /// Opens a world with these lenses. The answer is `None` if the target refuses.
-    Open(Combination, Cow<'a, [String]>),
+    /// Opens a world. The answer is `None` if the target refuses.
+    Open(Combination),
     /// Replays sections, after resetting the world if `reset` has a seed and a watch. The answer is the
     /// executed choices, or `None` if the replay did not reach the end.
     Replay { reset: Option<(u64, Watch)>, sections: Vec<SentLeg<'a>> },
@@ -56,9 +56,8 @@ impl<'a> Handler<'a> {
 
     pub(super) fn answer(&mut self, request: &[u8]) -> Vec<u8> {
         match decode(request).expect("the same program has encoded the request") {
-            Request::Open(combination, lenses) => {
-                let setup = &Setup { lenses: lenses.into(), ..self.campaign.setup.clone() };
-                self.run = Campaign { setup, ..*self.campaign }.open(combination).ok();
+            Request::Open(combination) => {
+                self.run = self.campaign.open(combination).ok();
                 encode(&self.run.as_ref().map(drop))
             }
             Request::Replay { reset, sections } => encode(&self.replay_route(reset, &sections)),

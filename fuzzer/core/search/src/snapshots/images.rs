@@ -42,14 +42,6 @@ impl Images {
         })
     }
 
-    /// Forgets all images.
-    pub(super) fn clear(&mut self) {
-        let opened = self.client.opened.drain(..).map(|(_, image)| image);
-        for image in std::mem::take(&mut self.cache).into_states().chain(opened) {
-            self.client.process.forget(image);
-        }
-    }
-
     /// Runs a branch, and returns its counts.
     pub(super) fn run(
         &mut self,
@@ -97,10 +89,10 @@ impl Client {
         Ok((image, answer))
     }
 
-    fn opened(&mut self, combination: Combination, lenses: &[String]) -> Result<Image, Miss> {
+    fn opened(&mut self, combination: Combination) -> Result<Image, Miss> {
         let image = match self.opened.iter().position(|(known, _)| *known == combination) {
             Some(at) => self.opened.remove(at).1,
-            None => self.keep::<()>(Image::FIRST, false, &Request::Open(combination, lenses.into()))?.0,
+            None => self.keep::<()>(Image::FIRST, false, &Request::Open(combination))?.0,
         };
         self.opened.push((combination, image));
         if self.opened.len() > OPENED_MAX {
@@ -123,14 +115,13 @@ impl Backend for ImageBackend<'_> {
         from: Option<Image>,
         sections: Vec<PathSection<'_>>,
     ) -> Result<(Image, Vec<Choice>), Miss> {
-        let Branch { recipe, mode, campaign, .. } = *self.branch;
+        let Branch { recipe, mode, .. } = *self.branch;
         let sections = sections
             .into_iter()
             .map(|section| (Cow::Borrowed(section.recipe), section.until, section.has_begun))
             .collect();
         let request = Request::Replay { reset: from.is_none().then_some((mode.seed, mode.watch)), sections };
-        let image =
-            from.map_or_else(|| self.client.opened(recipe.combination, &campaign.setup.lenses), Ok)?;
+        let image = from.map_or_else(|| self.client.opened(recipe.combination), Ok)?;
         // An execution starts on a new thread, as in a replay, so it does not see thread-locals that were set
         // while opening the world.
         self.client.keep(image, from.is_none(), &request)

@@ -51,8 +51,6 @@ enum Mechanism {
 pub struct Snapshots {
     mechanism: Mechanism,
     copies: Copies,
-    /// The lenses of its worlds.
-    lenses: Vec<String>,
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
     worlds: Worlds,
     /// Holds the specification's worlds between two tasks.
@@ -75,7 +73,6 @@ impl Default for Snapshots {
         Self {
             mechanism: Mechanism::Clones(Box::default()),
             copies: Copies::default(),
-            lenses: Vec::new(),
             worlds: Worlds::default(),
             spec_cache: SpecCache::default(),
             replay: Observed::default(),
@@ -99,7 +96,7 @@ pub(crate) struct TaskContext<'a> {
 
 impl Snapshots {
     /// Replays all branches from now on.
-    fn turn_off(&mut self) {
+    pub(crate) fn turn_off(&mut self) {
         self.mechanism = Mechanism::Replays;
         self.copies.is_off = true;
         self.copies.clear();
@@ -118,24 +115,6 @@ impl Snapshots {
         observed: &mut Observed,
     ) -> Result<Counts, SetupError> {
         self.copies.run(order, go_on, observed, &mut self.counts)
-    }
-
-    /// Prepares for a task. Drops all snapshots and worlds if the lenses have changed.
-    pub(crate) fn prepare(&mut self, lenses: &[String], is_off: bool) {
-        if is_off {
-            self.turn_off();
-        }
-        if self.lenses == lenses {
-            return;
-        }
-        self.lenses = lenses.to_vec();
-        self.worlds = Worlds::default();
-        self.copies.clear();
-        match &mut self.mechanism {
-            Mechanism::Clones(clones) => **clones = Clones::default(),
-            Mechanism::Images(images) => images.iter_mut().for_each(|images| images.clear()),
-            Mechanism::Replays => {}
-        }
     }
 
     /// The counts since the last call.

@@ -34,9 +34,7 @@ pub(super) struct Merged {
 
 impl Merged {
     pub(super) fn new(campaign: &Campaign<'_>) -> Self {
-        let archive =
-            Archive::new(campaign.setup.lenses.len()).with_room_for(campaign.options.refinements.len());
-        Self { archive, ..Self::default() }
+        Self { archive: Archive::new(campaign.setup.lenses.len()), ..Self::default() }
     }
 
     /// Adds the result of the next task. Returns those of its finds that the campaign needs too.
@@ -75,9 +73,7 @@ impl Merged {
     fn still_rare(&self, finds: &[Find], campaign: &Campaign<'_>) -> Vec<Find> {
         let mut taken: BTreeMap<Point, u64> = BTreeMap::new();
         let mut takes = |point: Point| {
-            // A coverage corpus is measured with the setup's lenses.
-            let is_own = usize::from(point.facet.0) < campaign.setup.lenses.len();
-            let Some(runs) = self.archive.runs_of(point.into()).filter(|_| is_own) else { return false };
+            let Some(runs) = self.archive.runs_of(point.into()) else { return false };
             let taken = taken.entry(point).or_default();
             *taken += 1;
             runs + *taken <= campaign.finds_per_point()
@@ -123,9 +119,9 @@ impl Merged {
         self.sample(elapsed, true);
         let mut summary = self.summary;
         let archive = &self.archive;
-        summary.lenses = summary.granularity.lenses(&campaign.setup.lenses, &campaign.options.refinements);
+        summary.lenses.clone_from(&campaign.setup.lenses);
         summary.cells = (0..summary.lenses.len()).map(|lens| archive.count(lens)).collect();
-        summary.keys_beyond = archive.beyond()[..summary.lenses.len()].to_vec();
+        summary.keys_beyond = archive.beyond().to_vec();
         summary.keys = keys(archive);
         summary.executions_entering = archive.runs();
         summary.kept = archive.kept().count();

@@ -206,7 +206,6 @@ impl<'a> Tasks<'a> {
         let generation = self.next.generation;
         let is_complete = self.places(generation).all(|place| self.results.contains_key(&place));
         assert!(is_complete, "results merge in task order, without gaps");
-        self.merged.summary.granularity.adapt(&self.merged.archive, self.merged.summary.steps);
         self.merged_by_generation.insert(generation, self.merged.clone());
         // Generation 0 has no budget.
         for later in generation.max(1)..=generation + 2 {

@@ -132,7 +132,6 @@ impl Tasks<'_> {
             steps: budget.filter(|_| !self.counts_executions()),
             seeds: self.seeds_of(place),
             archive,
-            granularity: merged.map_or_default(|merged| merged.summary.granularity.clone()),
             seen,
             has_withdrawn: summaries.iter().flatten().any(|summary| summary.has_withdrawn),
             outlines: merged.map_or_default(|merged| merged.outlines.clone()),

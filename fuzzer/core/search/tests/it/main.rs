@@ -6,7 +6,6 @@ mod campaign;
 mod common;
 mod contract;
 mod exhaustive;
-mod granularity;
 mod minimizing;
 mod needs;
 mod network;
