@@ -19,7 +19,8 @@ enum Partition {
 /// The shapes of an arbitrary partition. One that is listed twice is twice as likely.
 const PARTITIONS: [Partition; 4] =
     [Partition::OneLink, Partition::TwoGroups, Partition::OneNode, Partition::OneNode];
-/// Whether a severed link breaks forward, and whether backward. Half of the time it breaks in both directions.
+/// Whether a severed link breaks forward, and whether backward. Half of the time it breaks in both
+/// directions.
 const SEVERED_DIRECTIONS: [(bool, bool); 4] = [(false, true), (true, false), (true, true), (true, true)];
 
 /// The desired state of the links. It lasts until a later round draws another.

@@ -29,8 +29,8 @@ enum Weights {
     Scaled,
 }
 
-/// Half of the roots change the weights, because a frequent operation can hide a bug by undoing the state that
-/// the bug needs.
+/// Half of the roots change the weights, because a frequent operation can hide a bug by undoing the state
+/// that the bug needs.
 const WEIGHTS: [Weights; 4] = [Weights::OfTarget, Weights::OfTarget, Weights::Subset, Weights::Scaled];
 
 /// The parameters of a sampler. No fixed rates suit all bugs, so each root draws its own tuning, and LibAFL

@@ -26,8 +26,8 @@ const GROWTH_ONE_IN: u64 = 10;
 const GROWTH_WITHIN_LENS_ONE_IN: u64 = 3;
 /// With a goal, a turn goes to its cells. The other turns keep the rest of the coverage growing.
 const FOCUS: Chance = Chance::of(3, 4);
-/// Rarity favors both ends of a quantity. So each level below the highest halves a cell's weight, at most this
-/// often, which keeps the divisor within a `u32`.
+/// Rarity favors both ends of a quantity. So each level below the highest halves a cell's weight, at most
+/// this often, which keeps the divisor within a `u32`.
 const HALVINGS_MAX: u32 = 30;
 /// The RNG draws only integers, so a fraction is one of this many.
 const FRACTIONS: u32 = 1 << 30;

@@ -5,8 +5,8 @@ use crate::step::Event;
 use misrule_world::{FacetId, Key};
 use serde::{Deserialize, Serialize};
 
-/// A cell loses weight with use, so that other cells get their turn. Its *usage* starts at this value, so that
-/// the first branches do not take most of its weight.
+/// A cell loses weight with use, so that other cells get their turn. Its *usage* starts at this value, so
+/// that the first branches do not take most of its weight.
 const USAGE_MIN: u64 = 4;
 /// The usage grows by one for this many steps of branches from the cell.
 const STEPS_PER_USAGE: u64 = 100;

@@ -37,13 +37,14 @@ struct Shares {
 }
 
 impl Shares {
-    /// The first generation of `mixed` has no branches. With the default 8 shards, it lasts for 100,000 steps.
-    /// Trying each rare state once takes a few hundred thousand, and `rounds` finds most bugs sooner than that.
+    /// The first generation of `mixed` has no branches. With the default 8 shards, it lasts for 100,000
+    /// steps. Trying each rare state once takes a few hundred thousand, and `rounds` finds most bugs sooner
+    /// than that.
     const EARLY: Self = Self { roots: 8, mutants: 0, rounds: 52, walks: 2 };
     /// The next two generations, up to about 300,000 steps.
     const GROWING: Self = Self { roots: 20, mutants: 16, rounds: 26, walks: 1 };
-    /// From then on, branches get half of the cost, and never more: general lenses have shown no gain from them
-    /// (`docs/evidence/benchmarks.md`).
+    /// From then on, branches get half of the cost, and never more: general lenses have shown no gain from
+    /// them (`docs/evidence/benchmarks.md`).
     const LATE: Self = Self { roots: 14, mutants: 32, rounds: 16, walks: 1 };
     /// For a scenario, and for targets whose tactics ask for it.
     const GUIDED_AT_ONCE: Self = Self { roots: 32, mutants: 32, rounds: 0, walks: 0 };

@@ -25,8 +25,8 @@ const FIRST_LONG: u64 = 100_000;
 const SHORTEST: u64 = 12_500;
 /// The most steps of a task, which a fast target runs in seconds. A task that is stopped must run again.
 const LONGEST: u64 = 3_200_000;
-/// The executions of the first task, in a campaign that counts them, and how often they double. At about 1,000
-/// steps for each execution, that matches long tasks.
+/// The executions of the first task, in a campaign that counts them, and how often they double. At about
+/// 1,000 steps for each execution, that matches long tasks.
 const FIRST_EXECUTIONS: u64 = 100;
 const EXECUTIONS_DOUBLINGS_MAX: u32 = 5;
 /// A task has at least this many executions, so that it has a turn of branches, however slow the target is.

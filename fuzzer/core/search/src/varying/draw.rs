@@ -10,8 +10,8 @@ const SALT: u64 = 44;
 /// A rare cell is picked as the rarest of this many random cells.
 const TOURNAMENT_SIZE: usize = 16;
 
-/// The weights of what a draw starts from: the usual values, which the target's author has tuned; a combination
-/// that reached a rare cell; or nothing, so that it draws every value anew.
+/// The weights of what a draw starts from: the usual values, which the target's author has tuned; a
+/// combination that reached a rare cell; or nothing, so that it draws every value anew.
 const USUAL_WEIGHT: u32 = 1;
 const RARE_WEIGHT: u32 = 2;
 const FRESH_WEIGHT: u32 = 5;

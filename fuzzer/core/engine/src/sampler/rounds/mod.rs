@@ -43,8 +43,8 @@ const ARBITRARY_FAULT: Chance = Chance::of(1, 2);
 /// The faults that have no stage of their own.
 const DISTURBANCES: [ChoiceKind; 4] =
     [ChoiceKind::Drop, ChoiceKind::Duplicate, ChoiceKind::Disk, ChoiceKind::Jump];
-/// An execution preempts threads in a call with one of these chances. Each preempted call takes two steps, and
-/// gets no disk fault. So half of the executions have few or none.
+/// An execution preempts threads in a call with one of these chances. Each preempted call takes two steps,
+/// and gets no disk fault. So half of the executions have few or none.
 const PREEMPTIONS: [Chance; 4] = [Chance(0), Chance(4), Chance(24), Chance(56)];
 
 /// Changes when a node reacts to an input: it sends, answers, writes, or enables a local step.

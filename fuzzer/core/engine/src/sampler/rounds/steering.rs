@@ -9,8 +9,9 @@ use std::ops::Range;
 
 /// After a branch's own choices, at least this many deliveries follow, so that those choices have an effect.
 const DELIVERIES_MIN: u32 = 4;
-/// A delayed message waits for at least this many steps, doubled fewer than [`DELAY_DOUBLINGS`] times, and for
-/// less than twice that. Nothing tells which delay a bug needs, so each order of magnitude has the same chance.
+/// A delayed message waits for at least this many steps, doubled fewer than [`DELAY_DOUBLINGS`] times, and
+/// for less than twice that. Nothing tells which delay a bug needs, so each order of magnitude has the same
+/// chance.
 const DELAY_MIN: u32 = 8;
 const DELAY_DOUBLINGS: u32 = 5;
 /// A promoted node acts for at most this many rounds.
