@@ -7,6 +7,10 @@
 //! [`Job::run`] runs one task in `running`. For each execution, `afl` asks a [`Strategy`] for a [`Plan`],
 //! runs it, and adds its coverage to the [`Archive`].
 //!
+//! The search was tuned as a whole, on the tuning half of `benches/search`, where `parts.toml` measures what
+//! its parts add. The comment of a constant says what it is for. Unless it also names a measurement or a
+//! paper, none is on record for that value alone.
+//!
 //! | word | meaning |
 //! | --- | --- |
 //! | key | a coverage point, as a lens or a signal reports it after a step |
@@ -16,14 +20,11 @@
 //! | sampler | draws the choices of an execution from a seed |
 //! | tuning | the parameters of a sampler, and the weights of operations |
 //! | action | one thing that a branch does to a node, such as a reboot or a request |
-//! | refinement | a lens that is added when coverage stalls |
-//! | saturated | said of a facet that has too many cells to guide the search |
 //! | keyed | said of an execution for which lenses compute keys |
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step, its origin |
 //! | turn | the consecutive branches from one exemplar |
-//! | climb | short branches from the newest point or the best level, its *summit*, to get beyond it |
-//! | rung | a state on the way to the summit |
+//! | climb | short branches from the best state so far, to get beyond it; see `hill_climbing` |
 //! | combination | the values that a root draws for the settings that vary |
 //! | exemplar | a recipe, and the step at which it reaches a cell |
 //! | generation, shard | a round of tasks, and the number of a task within it |
@@ -36,18 +37,17 @@ mod archive;
 mod atomic;
 mod behavior;
 mod campaign;
-mod climb;
 pub mod codec;
 mod counts;
 mod coverage;
 mod driver;
 mod following;
 mod found;
-mod granularity;
+mod hill_climbing;
 mod job;
 mod kept;
 mod measuring;
-mod mutate;
+mod mutator_yield;
 mod observed;
 mod onset;
 mod outline;
@@ -77,15 +77,14 @@ pub use campaign::{
 pub use coverage::{FacetKeys, Point, Sample};
 pub use following::{FOLLOWED_ONE_IN, WORK_PER_STEP};
 pub use found::Found;
-pub use granularity::{ADAPTIVE, Change, Granularity, refinements};
 pub use job::{Done, Job, Work};
 pub use kept::KeptExecution;
-pub use mutate::{MUTATORS, Mutate, MutationContext, MutatorYield};
+pub use mutator_yield::MutatorYield;
 pub use outline::Outline;
 pub use recovery::{RecoverySummary, RecoveryWhen};
 pub use seeds::{FINDS_PER_POINT, Find, SEVERAL_UNTIL, Seed, SeedCounts};
 pub use signal::{
-    CELL_ORDER, COMMON_SIGNALS, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached,
+    COMMON_SIGNALS, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached,
 };
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};
 pub use snapshots::Snapshots;

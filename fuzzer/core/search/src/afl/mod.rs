@@ -18,15 +18,15 @@ mod turn;
 
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError};
-use crate::climb::Climber;
 use crate::counts::Counts;
-use crate::mutate::MutatorYield;
+use crate::hill_climbing::Climber;
+use crate::mutator_yield::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Mutation, Recipe};
 use crate::seeds::Seed;
 use crate::signal::{times_counted, times_reached};
 use crate::snapshots::Snapshots;
-use crate::strategy::{Mutants, Part, Plan, Source, Strategy, steps_cost};
+use crate::strategy::{Plan, Source, Strategy, steps_cost};
 use crate::summary::Summary;
 use crate::varying::{CombinationSampler, Worlds};
 use boot_seeds::BootSeeds;
@@ -48,7 +48,7 @@ use libafl_bolts::tuples::Handled;
 use misrule_engine::sampler::DiskStats;
 use misrule_engine::{Combination, Fingerprint};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, FacetId, Rng, Run, bits, mix};
+use misrule_world::{Choice, Rng, Run, bits, mix};
 use mutators::Stack;
 use observer::RunObserver;
 use scheduler::CellScheduler;
@@ -62,7 +62,8 @@ pub(crate) use settings::Settings;
 /// The version of LibAFL that campaigns run on, as pinned in the workspace.
 pub const LIBAFL_VERSION: &str = "0.16.1";
 
-/// After this many combinations that were refused or too large, an execution takes the usual one.
+/// After this many combinations that were refused or too large, an execution takes the usual one. The limit
+/// only keeps the draw from looping.
 const DRAWS_MAX: usize = 64;
 
 impl_serdeany!(Archive);
@@ -82,8 +83,6 @@ pub(crate) struct Start<'a> {
     pub(crate) archive: Archive,
     pub(crate) seen: Seen,
     pub(crate) focus: Option<Focus>,
-    /// The facets that have too many cells to guide the search.
-    pub(crate) saturated: Vec<FacetId>,
     pub(crate) snapshots: &'a mut Snapshots,
     pub(crate) campaign: &'a Campaign<'a>,
     pub(crate) generation: u32,
@@ -146,21 +145,19 @@ impl<'a> FuzzLoop<'a> {
             archive,
             seen,
             focus,
-            saturated,
             snapshots,
             campaign,
             generation,
             shard,
         } = start;
         let varied = &campaign.options.varied;
-        let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
-        let climber = Climber::new(campaign, settings.mutants, settings.without, settings.seed);
+        let depth_max = if settings.is_guided { settings.steps_max } else { 0 };
+        let climber =
+            if settings.is_guided { Climber::new(campaign, settings.seed) } else { Climber::default() };
         let observer = RunObserver {
             finds_per_point: campaign.finds_per_point(),
             climbed_lenses: climber.lenses(),
             depth_max,
-            keeps_only_ends: settings.without == Some(Part::Cells),
-            saturated: saturated.clone(),
             ..RunObserver::default()
         };
         let mut feedback = CellFeedback(observer.handle());
@@ -169,7 +166,7 @@ impl<'a> FuzzLoop<'a> {
         let corpus = InMemoryCorpus::new();
         let solutions = InMemoryCorpus::new();
         let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
-        let scheduler = CellScheduler::new(settings, observer.handle(), focus, saturated);
+        let scheduler = CellScheduler::new(settings, observer.handle(), focus);
         let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
         for recipe in archive.kept() {
             let id = state.corpus_mut().add(Testcase::new(Candidate::kept(recipe.clone())))?;
@@ -234,7 +231,8 @@ impl<'a> FuzzLoop<'a> {
             }
             Source::Mutant => {
                 let scheduler = HasScheduler::<Candidate, State>::scheduler_mut(fuzzer);
-                scheduler.climbing = climb.and_then(|(rung, attempt)| Some(turn_of(rung?, attempt, archive)));
+                scheduler.climbing =
+                    climb.and_then(|(origin, attempt)| Some(turn_of(origin?, attempt, archive)));
                 None
             }
         };
@@ -290,9 +288,7 @@ impl<'a> FuzzLoop<'a> {
             combination: seed.combination,
             ..Recipe::root(id, DiskStats::default())
         };
-        let is_edited = self.executor.settings.mutants == Some(Mutants::Edits);
-        let picker = if is_edited { Picker::Listed } else { Picker::Recipe };
-        self.evaluate(&Candidate { recipe, steps: u32::MAX, picker, is_keyed: true, ..Candidate::default() })
+        self.evaluate(&Candidate { recipe, steps: u32::MAX, is_keyed: true, ..Candidate::default() })
     }
 
     /// Executes an input that no strategy has planned. Returns whether that is a solution.

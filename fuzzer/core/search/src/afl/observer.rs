@@ -2,7 +2,7 @@
 
 use super::climbing::with_climber;
 use super::input::Candidate;
-use crate::archive::{Archive, Exemplar, Novelty, Reached, Rung};
+use crate::archive::{Archive, Exemplar, Novelty, Reached, Visit};
 use crate::observed::Observed;
 use crate::recipe::Point;
 use crate::seeds::SEVERAL_UNTIL;
@@ -11,9 +11,13 @@ use libafl::observers::Observer;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::Named;
 use libafl_bolts::tuples::{Handle, MatchName, MatchNameRef};
-use misrule_world::FacetId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+
+/// Copying a state takes longer the deeper it is: about one step for this many of its depth.
+const DEPTH_PER_COPY_STEP: u32 = 4;
+/// Without snapshots, each branch of a turn replays all steps, and a turn has about this many.
+const REPLAYS_PER_TURN: u32 = 4;
 
 /// Holds the last execution. It is never serialized with content: a task runs in one process.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -22,14 +26,10 @@ pub(crate) struct RunObserver {
     pub(crate) observed: Observed,
     /// Steps this deep are not kept, since no branch fits after them; 0 if the strategy keeps no schedules.
     pub(crate) depth_max: u32,
-    /// Whether the only cell is the end of a seed.
-    pub(crate) keeps_only_ends: bool,
     /// The first executions that reach a point, up to this many, are finds.
     pub(crate) finds_per_point: u64,
     /// Bit set of the lenses whose cells a climb may start from.
     pub(crate) climbed_lenses: u64,
-    /// The facets whose keys do not count.
-    pub(crate) saturated: Vec<FacetId>,
 }
 
 /// The last execution, for feedbacks and the scheduler.
@@ -58,9 +58,6 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         if !observed.is_keyed {
             return Ok(());
         }
-        if self.keeps_only_ends {
-            observed.keep_only_end(input.recipe.parent().is_none());
-        }
         let archive = state.metadata_mut::<Archive>()?;
         archive.start_run();
         let recipe = input.recipe.id;
@@ -68,20 +65,19 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let mut keys = observed.keys.iter();
         for step in &observed.steps {
             let depth = step.number;
-            // Copying a state takes longer the deeper it is; without snapshots each of about four branches
-            // replays all steps.
-            let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(4) };
+            let price = if observed.has_snapshots {
+                depth / DEPTH_PER_COPY_STEP
+            } else {
+                depth.saturating_mul(REPLAYS_PER_TURN)
+            };
             for key in keys.by_ref().take(step.keys as usize) {
-                if self.saturated.contains(&(key.lens, key.facet)) {
-                    continue;
-                }
                 let novelty = archive.record_key(*key, root);
                 let (Novelty::New(cell) | Novelty::Known(cell)) = novelty else { continue };
                 let is_new = novelty == Novelty::New(cell);
                 if is_new {
                     observed.new_points.push((depth, (*key).into()));
                 }
-                let is_rare = archive.cells()[cell as usize].runs() <= self.finds_per_point;
+                let is_rare = archive.cell(cell).runs() <= self.finds_per_point;
                 if is_new || (is_rare && depth <= SEVERAL_UNTIL) {
                     observed.rare_points.push((depth, (*key).into()));
                 }
@@ -91,15 +87,15 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                     observed.exemplars.push((cell, exemplar));
                 }
                 if self.climbed_lenses.checked_shr(key.lens.into()).is_some_and(|set| set & 1 != 0) {
-                    observed.reached.push(Reached { rung: Rung { cell, exemplar }, is_new });
+                    observed.reached.push(Reached { visit: Visit { cell, exemplar }, is_new });
                 }
             }
         }
         debug_assert!(keys.as_slice().is_empty(), "each key belongs to a step");
         // A failing execution is not kept, so no climb can go on from it.
-        let is_kept = *exit == ExitKind::Ok;
+        let can_be_kept = *exit == ExitKind::Ok;
         observed.has_climbed = with_climber(state, |climber, archive| {
-            climber.take(&observed.reached, input.climbs, is_kept, archive)
+            climber.observe(&observed.reached, input.climbs, can_be_kept, archive)
         })?;
         Ok(())
     }

@@ -2,16 +2,16 @@
 
 use crate::campaign::{Campaign, Conformance};
 use crate::following::Following;
-use crate::granularity::predicates_among;
 use crate::measuring::Measuring;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
-use crate::strategy::{Mutants, Part, StrategyEntry};
+use crate::strategy::{Part, StrategyEntry};
 use misrule_engine::{Copier, IfDisabled, Mode, Numbers, tactics_in};
-use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
+use misrule_models::predicates::Granularity;
+use misrule_world::{Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
-/// Only roots that share a seed can start from copies of the same nodes.
+/// This many consecutive roots share a seed, because only those can start from copies of the same nodes.
 const ROOTS_PER_SEED: u64 = 8;
 
 #[derive(Clone, Copy)]
@@ -22,8 +22,6 @@ pub(crate) struct Settings {
     /// The seed of the target's own draws. All tasks share it, so that a recipe means the same in each.
     pub(super) draw_seed: u64,
     pub(crate) nodes: NodeId,
-    pub(crate) clients: u8,
-    pub(crate) contract: Contract,
     pub(crate) faults: FaultProfile,
     conformance: Conformance,
     /// Whether a specification follows every execution.
@@ -55,7 +53,8 @@ pub(crate) struct Settings {
     pub(crate) predicates: Option<u8>,
     /// The position of the lens for places in the target's code.
     pub(crate) places: Option<u8>,
-    pub(crate) mutants: Option<Mutants>,
+    /// Whether the strategy keeps schedules, and branches from them.
+    pub(crate) is_guided: bool,
     pub(crate) without: Option<Part>,
     pub(crate) measuring: Option<Measuring>,
 }
@@ -75,8 +74,6 @@ impl Settings {
             seed,
             draw_seed,
             nodes: enabled.nodes,
-            clients: enabled.clients,
-            contract: enabled.contract,
             faults: options.faults,
             conformance: options.conformance,
             is_followed: Following::of(campaign) == Following::Always,
@@ -100,7 +97,7 @@ impl Settings {
                 .iter()
                 .position(|lens| Some(&**lens) == tactics.lens_of_places())
                 .map(|at| at as u8),
-            mutants: strategy.mutants,
+            is_guided: strategy.is_guided,
             without: strategy.without,
             measuring: None,
         }
@@ -131,4 +128,10 @@ impl Settings {
         let model = conformance || (self.model_guides && keys);
         Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced }
     }
+}
+
+/// The position of the first lens of predicates.
+fn predicates_among(lenses: &[String]) -> Option<u8> {
+    let is_named = |full: &String| full.split('@').next().is_some_and(Granularity::is_named);
+    lenses.iter().position(is_named).map(|at| at as u8)
 }

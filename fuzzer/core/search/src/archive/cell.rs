@@ -5,6 +5,20 @@ use crate::step::Event;
 use misrule_world::{FacetId, Key};
 use serde::{Deserialize, Serialize};
 
+/// A cell loses weight with use, so that other cells get their turn. Its *usage* starts at this value, so
+/// that the first branches do not take most of its weight.
+const USAGE_MIN: u64 = 4;
+/// The usage grows by one for this many steps of branches from the cell.
+const STEPS_PER_USAGE: u64 = 100;
+/// It also grows by one for this many executions that reach the cell. They count little, because branches
+/// keep reaching the cell that they started from, however rare it is.
+const RUNS_PER_USAGE: u64 = 32;
+/// A cell is common if more roots than this have reached it.
+const RARE_ROOTS_MAX: u32 = 16;
+/// An exemplar replaces another only if it is this many times cheaper. A smaller gain is not worth a further
+/// recipe in the archive.
+const REPLACEMENT_GAIN_MIN: u32 = 2;
+
 /// A schedule that reaches a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Exemplar {
@@ -18,13 +32,13 @@ pub(crate) struct Exemplar {
 }
 
 impl Exemplar {
-    /// The minimum length of an exemplar's turn, in steps.
+    /// The minimum length of an exemplar's turn, in steps. It has several branches, which share one snapshot.
     pub(crate) const TURN_STEPS: u32 = 800;
 }
 
-/// A state in which a cell was reached.
+/// A cell, and a state in which an execution has reached it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Rung {
+pub(crate) struct Visit {
     pub(crate) cell: u32,
     pub(crate) exemplar: Exemplar,
 }
@@ -32,16 +46,16 @@ pub(crate) struct Rung {
 /// A cell that an execution has reached.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reached {
-    pub(crate) rung: Rung,
+    pub(crate) visit: Visit,
     pub(crate) is_new: bool,
 }
 
-/// The way to a cell.
+/// How a cell was first reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Ascent {
+pub(crate) struct Discovery {
     /// The code of the cell in its facet that the execution had reached just before.
-    pub(crate) below: Option<u64>,
-    /// How many new cells in a row a climb has found on that way, including this one.
+    pub(crate) predecessor: Option<u64>,
+    /// How many cells of its chain of predecessors the climber has found, including this one.
     pub(crate) streak: u32,
 }
 
@@ -56,10 +70,9 @@ pub struct Cell {
     pub(super) spent: u64,
     /// How many branches have started from it.
     pub(crate) branches: u64,
-    /// The cost of climbing from it and from the points below it, in steps.
+    /// The cost of the climber's branches while it was their objective, in steps.
     pub(crate) climbed: u64,
-    /// How it was first reached.
-    pub(crate) ascent: Ascent,
+    pub(crate) discovery: Discovery,
     /// The roots of the executions that reached it, hashed to one bit each.
     pub(super) roots: u128,
     pub(super) exemplars: Vec<Exemplar>,
@@ -103,16 +116,12 @@ impl Cell {
     /// Its chance to be picked, up to a factor: 1/visits².
     #[expect(clippy::cast_precision_loss, reason = "a weight needs no more than 52 bits")]
     pub(crate) fn weight(&self) -> f64 {
-        /// Branches from the cell count as one visit per this many steps.
-        const STEPS: u64 = 100;
         if self.exemplars.is_empty() {
             return 0.0;
         }
-        // Rarity counts roots, not branches. Branches keep reaching the cell that they started from, however
-        // rare it is.
+        // Rarity counts roots, not branches.
         let roots = f64::from(self.roots.count_ones());
-        // A cell also loses weight with use, so that other cells get their turn.
-        let usage = 4 + self.spent / STEPS + self.runs / 32;
+        let usage = USAGE_MIN + self.spent / STEPS_PER_USAGE + self.runs / RUNS_PER_USAGE;
         let visits = roots * usage as f64;
         1.0 / (visits * visits)
     }
@@ -140,12 +149,9 @@ impl Cell {
     /// the search seldom returns to a common cell. So a common cell takes a new exemplar only after it has
     /// used all its current ones.
     pub(super) fn wants(&self, root: u32, price: u32) -> bool {
-        /// A cell is common if more roots than this have reached it.
-        const RARE_ROOTS_MAX: u32 = 16;
         let has_need = self.roots.count_ones() <= RARE_ROOTS_MAX
             || self.exemplars.iter().all(|it| it.spent >= Exemplar::TURN_STEPS);
-        // A replacement must cost less than half as much; a smaller gain is not worth it.
-        has_need && self.slot(root, price.saturating_mul(2)).is_some()
+        has_need && self.slot(root, price.saturating_mul(REPLACEMENT_GAIN_MIN)).is_some()
     }
 
     /// Where an exemplar would go: in place of the one with its root, into a free slot, or in place of the

@@ -31,6 +31,10 @@ const EMPTY_EXECUTIONS_MAX: u64 = 1_000;
 /// worker is replaced only between tasks.
 const LEFT_BEHIND_MAX: usize = 200;
 
+/// Without snapshots a branch replays its whole parent. So `mixed` keeps the shares of this generation, the
+/// first that has any branches.
+const GENERATION_WITHOUT_SNAPSHOTS: u32 = 2;
+
 /// The strategy of a task. In `mixed`, the share of guided search grows with the generation, so this adjusts
 /// the generation to the target.
 pub(crate) fn strategy(
@@ -45,12 +49,10 @@ pub(crate) fn strategy(
     }
     let is_costly = target.has_costly_steps || target.capabilities().is_slow || enabled.has_long_calls();
     let generation = if target.capabilities().has_snapshots {
-        // With seeds there is something to return to at once.
+        // Branches begin in the first generation if steps are slow, or if seeds offer states to return to.
         generation + u32::from(is_costly || !options.seeds.is_empty())
     } else {
-        // Without snapshots a branch replays its whole parent, so guided search stays at its smallest nonzero
-        // share.
-        2
+        GENERATION_WITHOUT_SNAPSHOTS
     };
     // Only roots try other settings, so if settings vary, lenses must compute coverage for them.
     entry.make(options.faults, options.steps_max, generation, is_costly || !options.varied.is_empty())
@@ -137,10 +139,11 @@ impl TaskRunner<'_> {
         // Unless the search itself needs the specification, its world runs without one.
         let searches_alone = matches!(following, Following::Never | Following::Sampled);
         let unobserved = searches_alone.then(|| campaign.target.unobserved());
-        let lenses = task.granularity.open_lenses(&campaign.setup.lenses, &options.refinements);
-        let guiding = &Setup { lenses, ..campaign.setup.clone() };
+        let guiding = campaign.setup;
         let setup = &Setup { lenses: [&guiding.lenses, observer.measures()].concat(), ..guiding.clone() };
-        snapshots.prepare(&setup.lenses, options.snapshots == SnapshotUse::Off || task.has_differed);
+        if options.snapshots == SnapshotUse::Off || task.has_differed {
+            snapshots.turn_off();
+        }
         let searched =
             Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), setup, ..*campaign };
         let mut worlds = Worlds::default();
@@ -158,7 +161,6 @@ impl TaskRunner<'_> {
             archive: before.clone(),
             seen: Seen { counts: seen, has_withdrawn: task.has_withdrawn },
             focus: focus(campaign),
-            saturated: task.granularity.saturated().collect(),
             snapshots,
             campaign: &searched,
             generation,

@@ -34,6 +34,10 @@ const COMPARED_ONE_IN: u64 = 64;
 /// How often the image process is restarted. A restart often helps: the new process does not inherit a lock
 /// that was held, or it sees a static that was initialized since.
 const RESTARTS_MAX: u32 = 3;
+/// The memory for images, in each worker.
+const IMAGE_BYTES_MAX: u64 = 256 << 20;
+/// If the image process runs out of memory, the next one gets one part in this many.
+const SHRUNK_ONE_IN: u64 = 4;
 
 enum Mechanism {
     Clones(Box<Clones>),
@@ -47,8 +51,6 @@ enum Mechanism {
 pub struct Snapshots {
     mechanism: Mechanism,
     copies: Copies,
-    /// The lenses of its worlds.
-    lenses: Vec<String>,
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
     worlds: Worlds,
     /// Holds the specification's worlds between two tasks.
@@ -71,13 +73,12 @@ impl Default for Snapshots {
         Self {
             mechanism: Mechanism::Clones(Box::default()),
             copies: Copies::default(),
-            lenses: Vec::new(),
             worlds: Worlds::default(),
             spec_cache: SpecCache::default(),
             replay: Observed::default(),
             credit: 0,
             restarts: 0,
-            bytes_max: 256 << 20,
+            bytes_max: IMAGE_BYTES_MAX,
             counts: SnapshotCounts::default(),
         }
     }
@@ -95,7 +96,7 @@ pub(crate) struct TaskContext<'a> {
 
 impl Snapshots {
     /// Replays all branches from now on.
-    fn turn_off(&mut self) {
+    pub(crate) fn turn_off(&mut self) {
         self.mechanism = Mechanism::Replays;
         self.copies.is_off = true;
         self.copies.clear();
@@ -114,24 +115,6 @@ impl Snapshots {
         observed: &mut Observed,
     ) -> Result<Counts, SetupError> {
         self.copies.run(order, go_on, observed, &mut self.counts)
-    }
-
-    /// Prepares for a task. Drops all snapshots and worlds if the lenses have changed.
-    pub(crate) fn prepare(&mut self, lenses: &[String], is_off: bool) {
-        if is_off {
-            self.turn_off();
-        }
-        if self.lenses == lenses {
-            return;
-        }
-        self.lenses = lenses.to_vec();
-        self.worlds = Worlds::default();
-        self.copies.clear();
-        match &mut self.mechanism {
-            Mechanism::Clones(clones) => **clones = Clones::default(),
-            Mechanism::Images(images) => images.iter_mut().for_each(|images| images.clear()),
-            Mechanism::Replays => {}
-        }
     }
 
     /// The counts since the last call.
@@ -220,7 +203,7 @@ impl Snapshots {
     fn lose_process(&mut self, trouble: &ProcessError) {
         self.mechanism = Mechanism::Images(None);
         if *trouble == ProcessError::Memory {
-            self.bytes_max /= 4;
+            self.bytes_max /= SHRUNK_ONE_IN;
         }
         self.restarts += match trouble {
             ProcessError::Canceled => 0,
