@@ -19,8 +19,6 @@
 mod commands;
 mod config;
 mod corpus_tests;
-mod former;
-mod legacy;
 mod server_tests;
 #[cfg(test)]
 mod tests;
@@ -32,8 +30,6 @@ mod toy_builds;
 mod toy_register;
 
 pub use corpus_tests::corpus_tests;
-#[doc(hidden)]
-pub use former::*;
 #[doc(inline)]
 pub use misrule_test::*;
 
@@ -109,9 +105,7 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
 /// Runs one command line and returns its exit code.
 fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
     let mut arguments = typed.to_vec();
-    let result = match legacy::rewrite(session, &mut arguments)
-        .and_then(|()| config::expand(session, &mut arguments))
-    {
+    let result = match config::expand(session, &mut arguments) {
         Ok(Expanded::Printed) => Ok(exit::OK),
         Ok(Expanded::Run(named)) => command(session, &arguments, named)
             .map_err(|error| config::with_position(session, typed, &error).unwrap_or(error)),

@@ -87,7 +87,6 @@ fn load<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Loaded<'
     };
     let mut recorded = loaded.file.header.settings.clone();
     recorded.retain(|(name, _)| arguments.set.iter().all(|(given, _)| given != name));
-    misrule_files::commands::warn_of_first_rules(session, &loaded)?;
     misrule_files::commands::announce_of(session, loaded.target, &recorded, loaded.path.as_ref())?;
     if arguments.contract.is_some() || !arguments.set.is_empty() {
         let reset =

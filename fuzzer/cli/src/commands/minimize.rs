@@ -32,7 +32,7 @@ use std::time::Duration;
 /// as it is. There are three exceptions: fewer nodes, a return to the defaults, and values that the target
 /// promises to survive. Those must keep the cause, and add no steps and no kind of fault.
 ///
-/// It never changes `bug`, `tokio-rules`, text, lists, or switches that only a checker notices. It changes no
+/// It never changes `bug`, text, lists, or switches that only a checker notices. It changes no
 /// setting for processes, under a specification, or for a failure that kills its process.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule minimize found.schedule\n  \

@@ -18,7 +18,6 @@ use misrule_campaign::{CAMPAIGN, Named};
 use misrule_files::described::Tie;
 use misrule_host::files::{place, read_text};
 use misrule_host::project::{self, FILE, campaigns, settings};
-use misrule_host::renamed::{self, Renamed};
 use misrule_host::toml_file::{self, Source, scalar};
 use misrule_world::Target;
 use serde_json::{Map, Value, json};
@@ -74,7 +73,7 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
     let folder = given.get_one::<PathBuf>("resume");
     let read = ConfigFile::of_fuzz(session, &given)?;
     let source = read.source();
-    let file = campaigns(&source)?;
+    let file = campaigns(session, &source)?;
     let campaign = match (folder, given.get_one::<String>("target")) {
         (Some(folder), Some(target)) => {
             let text = format!(
@@ -160,10 +159,9 @@ fn key(arg: &Arg) -> &str {
     arg.get_long().unwrap_or(arg.get_id().as_str())
 }
 
-/// Whether a key of the file, in any case and with `_` for `-`, is the flag's name or one of its aliases.
+/// Whether a key of the file, in any case and with `_` for `-`, is the flag's name.
 fn is_named(arg: &Arg, written: &str) -> bool {
-    let name = toml_file::key(written);
-    key(arg) == name || arg.get_all_aliases().is_some_and(|aliases| aliases.contains(&name.as_str()))
+    key(arg) == toml_file::key(written)
 }
 
 /// Whether the flag can be repeated, and is a list in the file.
@@ -411,9 +409,6 @@ fn print<'a>(
         object.insert(name.to_owned(), json!({ "value": value, "from": from }));
     }
     if matches.get_flag("json") {
-        for Renamed { name, former } in renamed::OPTIONS {
-            object.insert(former.to_owned(), object[name].clone());
-        }
         return write_json(session, &Value::Object(object));
     }
     let width = rows

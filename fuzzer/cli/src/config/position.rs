@@ -21,7 +21,7 @@ pub(crate) fn with_position(session: &Session<'_>, typed: &[OsString], error: &E
     let name = targets::target_of(&command, &matches)?;
     let read = ConfigFile::of_project(session).ok()?;
     let source = read.source();
-    let file = campaigns(&source).ok()?;
+    let file = campaigns(session, &source).ok()?;
     let campaign = Campaign::find(session, &source, &file, &name).ok()??;
     let items = campaign.items(session, &command, &read.base).ok()?;
     let target = campaign.target(session, &items).ok()?;

@@ -5,8 +5,7 @@ use super::{Campaign, ConfigFile, SET, argument, key};
 use crate::exit::Error;
 use crate::session::Session;
 use clap::{ArgMatches, Command};
-use misrule_files::described::RULES;
-use misrule_host::project::{self, settings};
+use misrule_host::project;
 use misrule_world::DiskPreset;
 use std::ffi::OsString;
 
@@ -50,7 +49,7 @@ pub(super) fn expand(
     }
     let read = ConfigFile::of_project(session)?;
     let source = read.source();
-    let file = project::campaigns(&source)?;
+    let file = project::campaigns(session, &source)?;
     let Some(campaign) = Campaign::find(session, &source, &file, &name)? else { return Ok(()) };
     let mut items = campaign.items(session, command, &read.base)?;
     let target = campaign.target(session, &items)?.name;
@@ -58,9 +57,6 @@ pub(super) fn expand(
         let flag = key(item.arg);
         [SET, "contract", "faults"].contains(&flag) && has_flag(inner, flag) && item.applies(given)
     });
-    if has_flag(inner, "schedule") {
-        items.retain(|item| !settings::have_same_name(&item.value, RULES));
-    }
     for item in items.iter_mut().filter(|item| key(item.arg) == "contract" && has_flag(inner, "disks")) {
         let is_disk = |word: &str| DiskPreset::ALL.iter().any(|it| it.1.eq_ignore_ascii_case(word.trim()));
         item.value = item.value.split(',').filter(|word| !is_disk(word)).collect::<Vec<_>>().join(",");

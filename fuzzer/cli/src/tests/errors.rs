@@ -10,7 +10,7 @@ fn unknown_names_exit_with_64_and_a_suggestion() {
         ("fuzz tooy", "unknown target `tooy` (did you mean `toy`?)"),
         ("list tooy", "unknown target `tooy` (did you mean `toy`?)"),
         ("check tooy", "unknown target `tooy` (did you mean `toy`?)"),
-        ("fuzz toy --guidance fronteir", "unknown strategy `fronteir` (did you mean `frontier`?)"),
+        ("fuzz toy --strategy fronteir", "unknown strategy `fronteir` (did you mean `frontier`?)"),
         ("fuzz toy --lens happens-befor", "unknown lens `happens-befor` (did you mean `happens-before`?)"),
         ("fuzz toy --lens piars@impl", "unknown lens `piars@impl` (did you mean `pairs@impl`?)"),
         ("fuzz toy --contract reorder+los+dup", "(did you mean `reorder+loss+dup`?)"),

@@ -31,11 +31,6 @@ fn a_plan_in_the_spelling_of_an_earlier_release_is_the_same_plan() {
     sandbox.write("r/experiment.toml", &former);
     let again = sandbox.run(line);
     assert_eq!((again.code, again.err), (first.code, first.err));
-    let earlier = (former.replace("against = \"default\"\n", ""))
-        .replace("[[arm]]\nname = \"default\"\nguidance = \"mixed\"\n", "");
-    sandbox.write("r/experiment.toml", &earlier);
-    let again = sandbox.run(line);
-    assert!(again.code == first.code && again.err.contains("is of an earlier release"), "{again:?}");
     assert!(sandbox.run(&format!("{line} --seed 2")).err.contains("has another plan"));
 }
 
@@ -62,7 +57,7 @@ fn bad_input_is_one_error_and_an_edited_plan_stays() {
 #[test]
 fn a_repeat_has_the_same_executions_and_sees_only_other_lenses() {
     let sandbox = Sandbox::new();
-    let fuzz = "fuzz toy --set safe=on --seed 1 --executions 30 --steps-max 60 --guidance";
+    let fuzz = "fuzz toy --set safe=on --seed 1 --executions 30 --steps-max 60 --strategy";
     sandbox.run(&format!("{fuzz} frontier --lens pairs --out guided"));
     let reach = sandbox.run("lens guided --measure pairs,trace").json();
     assert_eq!(reach["states"].as_object().unwrap().keys().collect::<Vec<_>>(), ["trace"]);

@@ -44,7 +44,7 @@ fn nightly_a_run_tells_what_its_lenses_were_worth() {
 #[test]
 fn a_run_without_lenses_and_a_short_one_say_so() {
     let sandbox = Sandbox::new();
-    sandbox.run("fuzz toy --set safe=on --seed 1 --executions 5 --guidance random --out none");
+    sandbox.run("fuzz toy --set safe=on --seed 1 --executions 5 --strategy random --out none");
     sandbox.run("fuzz toy --set safe=on --seed 1 --executions 5 --lens trace --out short");
     let told = sandbox.run("lens none short");
     assert!(told.out.contains("no lens was on"), "{}", told.out);

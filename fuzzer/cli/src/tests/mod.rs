@@ -144,7 +144,7 @@ impl Sandbox {
     /// Finds a violation of the toy and returns the path of its minimized schedule.
     /// Tests depend on its steps, so it comes from `random`, which changes less often than the default.
     fn found(&self) -> String {
-        let ran = self.run("fuzz toy --guidance random --seed 2 --out found --json");
+        let ran = self.run("fuzz toy --strategy random --seed 2 --out found --json");
         assert_eq!(ran.code, 1, "{ran:?}");
         ran.json()["failures"][0]["path"].as_str().unwrap().to_owned()
     }

@@ -1,37 +1,61 @@
-//! Each thing has one name in the output, and former names keep working.
+//! Each thing has one name in the output, and stored files may have the names of earlier releases.
 
 use super::Sandbox;
+use crate::toy::toy;
 use misrule_search::{SIGNALS, StrategyEntry};
+use misrule_world::Setting;
+use serde_json::json;
 
-const FORMER: &str = "--guidance rounds --recovery never";
-const PRESENT: &str = "--strategy rounds --liveness never";
+const FLAGS: &str = "--strategy rounds --liveness never";
 
 #[test]
-fn former_flags_and_keys_mean_the_same() {
+fn a_stored_campaign_may_have_old_keys_and_a_command_line_may_not() {
     let sandbox = Sandbox::new();
-    sandbox.write("misrule.toml", "[old]\ntarget = 'toy'\nguidance = 'rounds'\nrecovery = 'never'\n");
-    for campaign in [&*format!("toy {FORMER}"), &format!("toy {PRESENT}"), "old"] {
+    sandbox.write("misrule.toml", "[old]\ntarget = 'toy'\nguidance = 'rounds'\nRecovery = 'never'\n");
+    sandbox.write("run/campaign.toml", &sandbox.read("misrule.toml"));
+    for campaign in ["old", "--resume run"] {
         let config = sandbox.run(&format!("fuzz {campaign} --print-config --json")).json();
-        for (names, value) in [(["strategy", "guidance"], "rounds"), (["liveness", "recovery"], "never")] {
-            assert_eq!(names.map(|name| &config[name]["value"]), [value; 2], "{campaign}");
-        }
-        let summary = sandbox.run(&format!("fuzz {campaign} --seed 1 --executions 1 --json")).json();
-        assert_eq!([&summary["guidance"], &summary["recovery"]["when"]], ["rounds", "never"], "{campaign}");
+        assert_eq!([&config["strategy"]["value"], &config["liveness"]["value"]], ["rounds", "never"]);
+    }
+    let summary = sandbox.run("fuzz old --seed 1 --executions 1 --json").json();
+    assert_eq!([&summary["guidance"], &summary["recovery"]["when"]], ["rounds", "never"]);
+    assert_eq!(sandbox.run("fuzz toy --guidance rounds").code, 64);
+
+    sandbox.write("misrule.toml", "[both]\nstrategy = 'random'\nguidance = 'rounds'\n");
+    let ran = sandbox.run("fuzz both");
+    assert!(ran.code == 65 && ran.err.contains("misrule.toml:3:1: unknown key `guidance`"), "{ran:?}");
+}
+
+#[test]
+fn a_stored_campaign_may_have_old_settings_unless_the_target_uses_their_names() {
+    let sandbox = Sandbox::new();
+    let with = |name| {
+        let mut target = toy();
+        target.settings.push(Setting { name, ..target.settings[0].clone() });
+        target
+    };
+    for (own, set, expected) in [
+        ("clients", "{ rules = 5, safe = 'on' }", json!(["safe=on"])),
+        ("clients", "['tokio-rules=4', 'sessions=2']", json!(["clients=2"])),
+        ("clients", "'rules=3'", json!([])),
+        ("rules", "['rules=3']", json!(["rules=3"])),
+        ("sessions", "['sessions=2']", json!(["sessions=2"])),
+    ] {
+        sandbox.write("misrule.toml", &format!("[old]\ncontract = 'fifo,clock=drift-10'\nset = {set}\n"));
+        let config = sandbox.run_with(&[with(own)], "fuzz old --print-config --json").json();
+        assert_eq!(config["set"]["value"], expected, "{set}");
+        assert_eq!(config["contract"]["value"], "fifo,clock=within-10%");
     }
 }
 
 #[test]
 fn the_output_has_only_the_present_names() {
     let sandbox = Sandbox::new();
-    let ran = sandbox.run(&format!("fuzz toy {FORMER} --seed 1 --executions 1 --out run"));
-    let config = sandbox.run(&format!("fuzz toy {FORMER} --print-config"));
+    let ran = sandbox.run(&format!("fuzz toy {FLAGS} --seed 1 --executions 1 --out run"));
+    let config = sandbox.run(&format!("fuzz toy {FLAGS} --print-config"));
     for text in [ran.out, config.out] {
         assert!(text.contains("\nstrategy ") && text.contains("\nliveness "), "{text}");
         assert!(!text.contains("guidance") && !text.contains("recovery"), "{text}");
-    }
-    for line in ["list", "fuzz --help"] {
-        let text = sandbox.run(line).out;
-        assert!(!text.contains("--guidance") && !text.contains("--recovery"), "{text}");
     }
 }
 
@@ -52,14 +76,6 @@ fn list_leaves_out_what_exists_for_experiments() {
         assert!(help.split([' ', ',', '.', '\n']).any(|word| word == name), "{name}");
         assert!(json.contains(&format!("\"{name}\"")), "{name}");
     }
-}
-
-#[test]
-fn a_run_directory_keeps_the_names_of_its_format() {
-    let sandbox = Sandbox::new();
-    sandbox.run("fuzz toy --strategy random --liveness never --seed 1 --executions 1 --out run");
-    let options = sandbox.read("run/campaign.toml");
-    assert!(options.contains("\nguidance = \"random\"\n") && options.contains("\nrecovery = \"never\"\n"));
 }
 
 #[test]

@@ -15,7 +15,7 @@ use misrule_files::{commands, resolve};
 use misrule_host::deadline::Deadline;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
-use misrule_host::{build, clock, renamed};
+use misrule_host::{build, clock};
 use misrule_models::stable_hash;
 use misrule_report::Style;
 use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, refinements};
@@ -339,8 +339,6 @@ impl<'a> Plan<'a> {
         let mut text = format!("[campaign]\ntarget = {}\n", Value::from(self.target.name));
         let keys = [self.options.search_keys(), self.options.budget_keys()].concat();
         for (key, value) in keys.iter().filter(|(_, value)| !value.is_null()) {
-            // The format of run directories has the former names.
-            let key = renamed::OPTIONS.iter().find(|it| it.name == *key).map_or(*key, |it| it.former);
             let _ = writeln!(text, "{key} = {value}");
         }
         if let Some((name, stages)) = self.options.goal.as_deref().zip(self.options.stages.as_deref()) {

@@ -15,7 +15,6 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use misrule_campaign::{Audience, Finished, Limits, Named, Options, Start};
 use misrule_host::files::Report;
-use misrule_host::renamed::{LIVENESS, STRATEGY};
 use misrule_search::{COMMON_SIGNALS, Conformance, RecoveryWhen, SIGNALS, SnapshotUse, StrategyEntry};
 use serde_json::Value;
 use std::path::PathBuf;
@@ -51,7 +50,7 @@ pub(super) struct Arguments {
     /// The target, or a campaign of misrule.toml; optional if only one target is registered
     #[arg(help_heading = TARGET)]
     target: Option<String>,
-    #[arg(long, alias = STRATEGY.former, value_name = "NAME", help_heading = SEARCH)]
+    #[arg(long, value_name = "NAME", help_heading = SEARCH)]
     #[arg(help = STRATEGY_HELP, long_help = with_rare(STRATEGY_HELP, &rare_strategies()))]
     strategy: Option<String>,
     #[arg(long, value_name = "NAMES", help_heading = SEARCH)]
@@ -123,7 +122,7 @@ pub(super) struct Arguments {
     conformance: Option<Conformance>,
     /// When to end an execution with a liveness phase, in which faults stop and the nodes must make progress;
     /// for servers, `sampled` means `always`
-    #[arg(long, alias = LIVENESS.former, value_name = "WHEN", default_value = "sampled")]
+    #[arg(long, value_name = "WHEN", default_value = "sampled")]
     #[arg(value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
     liveness: RecoveryWhen,

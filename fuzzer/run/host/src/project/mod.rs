@@ -43,7 +43,7 @@ pub struct NamedTarget {
     pub strategy: Option<String>,
     /// The value of `--lens`.
     pub lens: Option<String>,
-    /// All keys of the campaign, by today's names.
+    /// All keys of the campaign.
     pub keys: Vec<String>,
 }
 

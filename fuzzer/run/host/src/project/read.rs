@@ -6,20 +6,23 @@ use crate::exit::Error;
 use crate::files::read_text;
 use crate::session::Session;
 use crate::toml_file::{self, Source, Value, scalar};
-use crate::{numbers, renamed};
+use crate::{migrate, numbers};
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
 
-/// The campaigns of a file.
+/// The campaigns of a file, in today's words.
 ///
 /// # Errors
 /// The text is not TOML, or has a key outside all campaigns.
-pub fn campaigns<'a>(source: &Source<'a>) -> Result<DeTable<'a>, Error> {
+pub fn campaigns<'a>(session: &Session<'_>, source: &Source<'a>) -> Result<DeTable<'a>, Error> {
     let entries = source.parse()?.into_iter();
-    let file: DeTable<'a> = entries.filter(|(key, value)| !is_scenarios(key.get_ref(), value)).collect();
-    if let Some((key, _)) = file.iter().find(|(_, value)| !value.get_ref().is_table()) {
-        let problem = format!("`{}` is not in a campaign; put it below a line like [nightly]", key.get_ref());
-        return Err(source.error(&key.span(), &problem));
+    let mut file: DeTable<'a> = entries.filter(|(key, value)| !is_scenarios(key.get_ref(), value)).collect();
+    for (key, value) in &mut file {
+        let DeValue::Table(campaign) = value.get_mut() else {
+            let problem = format!("`{key}` is not in a campaign; put it below a line like [nightly]");
+            return Err(source.error(&key.span(), &problem));
+        };
+        migrate::campaign(session, campaign);
     }
     Ok(file)
 }
@@ -48,10 +51,10 @@ fn selected(session: &Session<'_>, project: &Path, wanted: Option<&str>) -> Resu
     let source = Source { name: &path.display().to_string(), text: &read_text(session, &path)? };
     let is_wanted = |name: &str| wanted.is_none_or(|wanted| wanted == name);
     let mut all = Vec::new();
-    for (name, table) in &campaigns(&source)? {
+    for (name, table) in &campaigns(session, &source)? {
         let Some(table) = table.get_ref().as_table().filter(|_| is_wanted(name.get_ref())) else { continue };
         source.check_keys(table)?;
-        let get = |key: &str| table.iter().find(|(it, _)| key_of(it.get_ref()) == key).map(|it| it.1);
+        let get = |key: &str| table.iter().find(|(it, _)| toml_file::key(it.get_ref()) == key).map(|it| it.1);
         let texts_of = |key: &str| get(key).map_or(Ok(Vec::new()), |value| texts(&source, value));
         let text_of = |key: &str| get(key).map(|value| text(&source, value)).transpose();
         let target = match (text_of("target")?, session.target_or_only(None)) {
@@ -72,16 +75,10 @@ fn selected(session: &Session<'_>, project: &Path, wanted: Option<&str>) -> Resu
             vary: texts_of("vary")?,
             strategy: text_of("strategy")?,
             lens: Some(texts_of("lens")?.join(",")).filter(|names| !names.is_empty()),
-            keys: table.keys().map(|key| key_of(key.get_ref())).collect(),
+            keys: table.keys().map(|key| toml_file::key(key.get_ref())).collect(),
         });
     }
     Ok(all)
-}
-
-/// Today's name of a key.
-fn key_of(written: &str) -> String {
-    let key = toml_file::key(written);
-    renamed::OPTIONS.iter().find(|it| it.former == key).map_or(key, |it| it.name.to_owned())
 }
 
 /// One text, or a list of them.

@@ -86,7 +86,8 @@ impl File {
     /// The first thing that is wrong, with its line and column.
     pub(crate) fn read(name: &str, text: String) -> Result<Self, Error> {
         let source = Source { name, text: &text };
-        let parsed = source.parse()?;
+        let mut parsed = source.parse()?;
+        super::migrate::keys(&mut parsed);
         let top = Table::new(source, 0..0, &parsed, &TOP)?;
         let experiment = experiment(&top)?;
         Ok(Self { name: name.to_owned(), text, experiment })

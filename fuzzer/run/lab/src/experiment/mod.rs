@@ -4,11 +4,13 @@
 //! specifications. `named` resolves a bug's project, and `pattern` matches a failure's message.
 //! `row` is the result of a campaign, and `reach` its goals and states. `directory` stores
 //! rows and registrations, and `machine` records the environment. `milestone` has the scenarios and open bugs
-//! that score an arm, and `unused` the keys of a campaign that an experiment leaves out.
+//! that score an arm, and `unused` the keys of a campaign that an experiment leaves out. `migrate` reads the
+//! files of earlier releases.
 
 pub(crate) mod directory;
 pub(crate) mod file;
 pub(crate) mod machine;
+pub(crate) mod migrate;
 pub(crate) mod milestone;
 pub(crate) mod named;
 mod pattern;
@@ -18,11 +20,10 @@ pub(crate) mod spec;
 mod table;
 pub(crate) mod unused;
 
-use misrule_host::renamed::{LIVENESS, Renamed, STRATEGY};
 use misrule_models::stable_hash;
 use misrule_search::STRATEGIES;
 use misrule_search::until::FailureNames;
-use misrule_world::{mix, renamed};
+use misrule_world::mix;
 use pattern::Pattern;
 use row::{AT_ONCE, End, Row};
 use serde::{Deserialize, Serialize};
@@ -115,9 +116,8 @@ impl Bug {
     pub(crate) fn stops_at(&self, failure: &Value) -> bool {
         let [checker, property, fingerprint] =
             ["checker", "property", "fingerprint"].map(|field| failure[field].as_str().unwrap_or_default());
-        let names = self.until.iter().flat_map(|name| [Some(name.as_str()), renamed::property(name)]);
-        let is_named = |name| FailureNames { checker, property, fingerprint }.has(name);
-        self.until.is_empty() || names.flatten().any(is_named)
+        let names = FailureNames { checker, property, fingerprint };
+        self.until.is_empty() || self.until.iter().any(|name| names.has(name))
     }
 
     /// Whether such a failure counts as a find.
@@ -310,17 +310,11 @@ impl<'a> Cell<'a> {
         words
     }
 
-    /// The flag of an option that was renamed. Another program may know only its former name.
-    pub(crate) fn flag(&self, option: Renamed) -> String {
-        format!("--{}", if self.program().is_some() { option.former } else { option.name })
-    }
-
     /// The part of that command line which says what to search and how.
     pub(crate) fn search_words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
-        let liveness = self.flag(LIVENESS);
         let mut words =
-            vec!["fuzz".to_owned(), bug.target.clone(), self.flag(STRATEGY), arm.guidance.clone()];
+            vec!["fuzz".to_owned(), bug.target.clone(), "--strategy".to_owned(), arm.guidance.clone()];
         let given = &arm.options;
         let own = &bug.options;
         for (option, value) in [
@@ -329,7 +323,7 @@ impl<'a> Cell<'a> {
             ("--contract", arm.contract.as_ref().or(bug.contract.as_ref())),
             ("--faults", given.faults.as_ref().or(own.faults.as_ref())),
             ("--conformance", given.conformance.as_ref().or(own.conformance.as_ref())),
-            (&liveness, given.recovery.as_ref().or(own.recovery.as_ref())),
+            ("--liveness", given.recovery.as_ref().or(own.recovery.as_ref())),
             ("--snapshots", given.snapshots.as_ref().or(own.snapshots.as_ref())),
         ] {
             if let Some(value) = value {

@@ -2,7 +2,6 @@
 
 use misrule_host::exit::Error;
 use misrule_host::project::settings;
-use misrule_host::renamed::{self, Renamed};
 pub(super) use misrule_host::toml_file::Source;
 use misrule_host::toml_file::{self, Value, scalar};
 use misrule_world::{did_you_mean, nearest};
@@ -18,11 +17,9 @@ pub(super) struct Table<'a> {
     values: &'a DeTable<'a>,
 }
 
-/// Whether a key of the file is a spelling or a former name of `known`.
+/// Whether a key of the file is a spelling of `known`.
 fn is_key(written: &str, known: &str) -> bool {
-    let written = toml_file::key(written);
-    written == toml_file::key(known)
-        || renamed::OPTIONS.iter().any(|it| it.former == written && it.name == known)
+    toml_file::key(written) == known
 }
 
 impl<'a> Table<'a> {
@@ -40,12 +37,6 @@ impl<'a> Table<'a> {
             let near = did_you_mean(nearest(name, known.iter().copied()));
             let text = format!("unknown key `{name}`{near}; known: {}", known.join(", "));
             return Err(source.error(&key.span(), &text));
-        }
-        for Renamed { name, former } in renamed::OPTIONS {
-            if let Some(second) = table.keys().filter(|key| is_key(key.get_ref(), name)).nth(1) {
-                let text = format!("duplicate key: `{former}` is the former name of `{name}`");
-                return Err(source.error(&second.span(), &text));
-            }
         }
         Ok(Self { source, at, values: table })
     }
@@ -197,6 +188,6 @@ mod tests {
         assert_eq!(former.as_ref().unwrap(), today.as_ref().unwrap());
         assert_ne!(today, registration(CLEAN.to_owned()));
         let error = registration(format!("{CLEAN}strategy = 'rounds'")).unwrap_err();
-        assert_eq!(error, "x.toml:12:1: duplicate key: `guidance` is the former name of `strategy`");
+        assert!(error.starts_with("x.toml:11:1: unknown key `guidance`"), "{error}");
     }
 }

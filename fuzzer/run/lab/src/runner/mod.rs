@@ -20,7 +20,7 @@ use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::file::{File, TIERS};
 use crate::experiment::machine::{self, Record};
 use crate::experiment::row::{End, Row};
-use crate::experiment::{named, spec};
+use crate::experiment::{migrate, named, spec};
 use clap::Args;
 use design::{Design, Designed};
 use misrule_host::clock::Stopwatch;
@@ -129,6 +129,8 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     let mut file = File::read(&name, files::read_text(session, &shown)?)?;
     spec::read(session, &mut file.experiment, shown.parent().unwrap_or(Path::new("")))?;
     named::resolve(session, &mut file.experiment, &shown)?;
+    let registered = file.experiment.clone();
+    migrate::values(session, &mut file.experiment);
     let folder = folder(arguments, &shown, session)?;
     let base = path.parent().unwrap_or(Path::new("")).to_owned();
     let cells = cells(arguments, &file, &base, session)?;
@@ -142,7 +144,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     let resolved = probe::resolve(&file, &cells, &own, &base, &scratch.0)?;
     probe::warn(session, &resolved)?;
     let record = Record::now(
-        &file.experiment,
+        &registered,
         &path,
         command(arguments, &shown, session),
         workers.len(),
@@ -150,7 +152,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     );
     let taken = if arguments.dry_run { None } else { Some(folder.take()?) };
     let before = folder.rows()?;
-    folder.check(&name, &file.experiment, &before)?;
+    folder.check(&name, &registered, &before)?;
     let budget_warnings = budget_check::warnings(session, &file.experiment, &resolved, shares, &scratch.0);
     let mut summary = Summary {
         arguments,

@@ -24,7 +24,7 @@ const RUN: &str = "probe";
 pub(crate) struct Resolved<'a> {
     pub(crate) cell: Cell<'a>,
     pub(crate) program: PathBuf,
-    /// The cell's command line, with `--no-explain` if the program has that flag.
+    /// The cell's command line.
     pub(crate) words: Vec<String>,
     pub(crate) spec: Flags,
     pub(crate) target_version: String,
@@ -72,11 +72,6 @@ fn one<'a>(
     let mut words = cell.words();
     words.push("--no-explain".to_owned());
     let mut output = ask(&words)?;
-    // Another program may be older than that flag.
-    if cell.program().is_some() && output.status.code() == Some(USAGE.into()) {
-        words.pop();
-        output = ask(&words)?;
-    }
     if is_crash(output.status) {
         output = ask(&with_worker(words.clone()))?;
     }
@@ -86,7 +81,7 @@ fn one<'a>(
         if output.status.code() == Some(UNWRITTEN.into()) {
             return Err(Error::Write(text));
         }
-        let of_arm = ["strategy", "guidance", "lens", "view"].iter().any(|word| text.contains(word));
+        let of_arm = ["strategy", "lens", "view"].iter().any(|word| text.contains(word));
         let at = if of_arm { &arm.at } else { &bug.at };
         return Err(file.error(at, &format!("bug `{}`, arm `{}`: {text}", bug.name, arm.name)));
     }

@@ -3,7 +3,6 @@
 use crate::experiment::{Bug, Cell};
 use misrule_host::files::quoted;
 use misrule_host::project::{self, NamedTarget};
-use misrule_host::renamed::STRATEGY;
 use misrule_host::session::Session;
 use misrule_search::STRATEGIES;
 
@@ -41,7 +40,7 @@ impl Commands {
     /// `implied` is the strategy that needs no flag.
     fn line(&self, cell: Cell<'_>, implied: &str) -> String {
         let mut words = cell.search_words();
-        let flag = words.iter().position(|word| *word == cell.flag(STRATEGY));
+        let flag = words.iter().position(|word| word == "--strategy");
         if let Some(at) = flag.filter(|_| cell.arm.guidance == implied) {
             words.drain(at..at + 2);
         }

@@ -11,7 +11,7 @@ pub(super) use shares::Shares;
 
 use crate::experiment::file::File;
 use crate::experiment::reach::{granularity, is_guided_by};
-use crate::experiment::{DEFAULT_ARM, Experiment, unused};
+use crate::experiment::{DEFAULT_ARM, unused};
 use clap::Args;
 use misrule_campaign::{Options, Plan, preview};
 use misrule_files::resolve;
@@ -159,22 +159,11 @@ impl Design {
         let directory = out.unwrap_or(Path::new("runs/experiment"));
         let path = directory.join(if out.is_some() { "experiment.toml" } else { &usual });
         if let Ok(saved) = fs::read(session.at(&path)) {
-            // An earlier release spells the same plan differently, so the texts cannot be compared.
-            let read = |text| Some(File::read("", text).ok()?.experiment);
+            // A plan has many spellings, so the texts cannot be compared.
+            let registration = |text| Some(File::read("", text).ok()?.experiment.registration());
             let saved = String::from_utf8_lossy(&saved).into_owned();
-            match read(saved.clone()).zip(read(text.clone())) {
-                _ if saved == text => return Ok(Designed { path, shares }),
-                Some((saved, new)) if saved.registration() == new.registration() => {
-                    return Ok(Designed { path, shares });
-                }
-                Some((saved, new)) if is_earlier_design(&saved, new.clone()) => {
-                    let path_shown = path.display();
-                    session.warn(&format!(
-                        "{path_shown} is of an earlier release; it runs with its own budget"
-                    ))?;
-                    return Ok(Designed { path, shares: None });
-                }
-                _ => {}
+            if saved == text || registration(saved).is_some_and(|saved| Some(saved) == registration(text)) {
+                return Ok(Designed { path, shares });
             }
             return Err(Error::Usage(format!(
                 "{} has another plan; run that file, or name another directory with --out",
@@ -304,18 +293,4 @@ impl Design {
         }
         Ok((guiding, own))
     }
-}
-
-/// Whether `saved` is what 7a93cb2 wrote for the same command. That had no default arm, and so divided
-/// the time differently, and it had neither scenarios nor open bugs.
-fn is_earlier_design(saved: &Experiment, mut new: Experiment) -> bool {
-    new.arms.retain(|arm| arm.name != DEFAULT_ARM);
-    new.against.clone_from(&saved.against);
-    new.campaigns = saved.campaigns;
-    for (bug, earlier) in new.bugs.iter_mut().zip(&saved.bugs) {
-        bug.budget = earlier.budget;
-        bug.scenarios.clear();
-        bug.open_bugs.clear();
-    }
-    new.registration() == saved.registration()
 }

@@ -1,0 +1,42 @@
+//! Reads the experiment files of earlier releases. `misrule_host::migrate` has the words that they share with
+//! `misrule.toml`.
+
+use super::Experiment;
+use misrule_host::migrate;
+use misrule_host::session::Session;
+use misrule_world::renamed;
+use std::mem;
+use toml::de::{DeTable, DeValue};
+
+/// Gives the keys of the file's bugs and arms today's names.
+pub(super) fn keys(file: &mut DeTable<'_>) {
+    for (_, value) in file {
+        let DeValue::Array(tables) = value.get_mut() else { continue };
+        for table in tables.iter_mut() {
+            if let DeValue::Table(table) = table.get_mut() {
+                migrate::keys(table);
+            }
+        }
+    }
+}
+
+/// Gives settings, contracts and properties the names that today's `fuzz` takes. This changes the
+/// registration, so register the experiment as its file has it.
+pub(crate) fn values(session: &Session<'_>, experiment: &mut Experiment) {
+    for arm in &mut experiment.arms {
+        arm.contract = arm.contract.as_deref().map(migrate::contract);
+    }
+    for bug in &mut experiment.bugs {
+        let target = session.target(&bug.target).ok();
+        bug.contract = bug.contract.as_deref().map(migrate::contract);
+        for (name, value) in mem::take(&mut bug.set) {
+            bug.set.extend(migrate::setting(target, &name).map(|name| (name.to_owned(), value)));
+        }
+        let has = |name: &str| target.is_some_and(|it| it.properties.iter().any(|(own, _)| *own == name));
+        for name in &mut bug.until {
+            if let Some(new) = renamed::property(name).filter(|new| has(new) && !has(name)) {
+                new.clone_into(name);
+            }
+        }
+    }
+}
