@@ -26,18 +26,15 @@ fn with(file: &str) -> Sandbox {
     sandbox
 }
 
-/// A text in each encoding, with each line ending, and as it is pasted from an issue. `é` may be its only
-/// non-ASCII letter.
+/// A text in each encoding, and with each line ending.
 pub(super) fn saved_in_many_ways(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     vec![
         ("UTF-16 LE", windows.encode_utf16().flat_map(u16::to_le_bytes).collect()),
-        ("UTF-16 BE without BOM", text.encode_utf16().flat_map(u16::to_be_bytes).collect()),
+        ("UTF-16 BE", windows.encode_utf16().flat_map(u16::to_be_bytes).collect()),
         ("BOM and CRLF", windows.into()),
-        ("Windows-1252", text.chars().map(|c| u8::try_from(c).unwrap()).collect()),
         ("CR", text.replace('\n', "\r").into()),
         ("blank lines", format!("\n \n{}", text.replace('\n', "\n\t\r\n")).into()),
-        ("fenced", format!("\n```text\n{text}```\n").into()),
     ]
 }
 
@@ -176,7 +173,7 @@ fn errors_are_json_if_the_campaign_says_so() {
 }
 
 #[test]
-fn a_file_gives_the_same_options_however_it_was_saved_or_pasted() {
+fn a_file_gives_the_same_options_however_it_was_saved() {
     let line = "fuzz nightly --print-config --json";
     let clean = values(&with(NIGHTLY).run(line));
     for (how, file) in saved_in_many_ways(&NIGHTLY.replace("night.", "night, café.")) {

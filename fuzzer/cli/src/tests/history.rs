@@ -29,11 +29,9 @@ fn a_stale_read_is_not_linearizable_but_sequential() {
 }
 
 #[test]
-fn a_history_gives_the_same_verdict_however_it_was_saved_or_pasted() {
+fn a_history_gives_the_same_verdict_however_it_was_saved() {
     let sandbox = Sandbox::new();
-    let mut files = saved_in_many_ways(&format!("# café\n{STALE}  // the end\n"));
-    files.push(("concatenated", STALE.replace('{', "\u{feff}{").into()));
-    for (how, file) in files {
+    for (how, file) in saved_in_many_ways(&format!("# café\n{STALE}  // the end\n")) {
         std::fs::write(sandbox.0.join("x.jsonl"), file).unwrap();
         let ran = sandbox.run("history x.jsonl --spec Register");
         assert_eq!((ran.code, ran.last("operations")), (1, "3"), "{how}: {ran:?}");
@@ -70,11 +68,10 @@ fn bad_histories_exit_with_65_and_a_position() {
     for (text, says) in [
         ("", "x.jsonl:1:1: no operations"),
         ("\u{feff}\r\n# nothing\n", "x.jsonl:1:1: no operations"),
-        ("```\n```", "x.jsonl:1:1: no operations"),
         ("{“process”:0}", "replace the typographic quote “"),
         (
             &format!("{ask}\n```"),
-            "x.jsonl:2:1: expected a JSON object: expected value; this is a Markdown fence",
+            "x.jsonl:2:1: expected a JSON object: expected value",
         ),
         (&format!("[\n{ask}"), "x.jsonl:1:1: this bracket is never closed"),
         ("{:type :info, :process :nemesis, :f :kill}", "x.jsonl:1:1: no operations"),

@@ -2,7 +2,7 @@
 //! `FILE:LINE:COLUMN: PROBLEM`.
 
 use crate::exit::Error;
-use crate::text::{is_fence, pasted, place};
+use crate::text::{pasted, place};
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -29,19 +29,16 @@ impl<'a> Source<'a> {
             let at = error.span().unwrap_or_default();
             let problem = error.message().trim_end().replace('\n', "; ");
             let line = self.text.lines().nth(place(self.text, at.start).0 - 1).unwrap_or_default();
-            let hint = self.hint(line).map_or_else(String::new, |hint| format!("; {hint}"));
+            let hint = Self::hint(line).map_or_else(String::new, |hint| format!("; {hint}"));
             self.error(&at, &format!("{problem}{hint}"))
         })
     }
 
     /// The likely cause of a syntax error in `line`.
-    fn hint(&self, line: &str) -> Option<String> {
+    fn hint(line: &str) -> Option<String> {
         let line = line.split_once(" #").map_or(line, |(line, _)| line);
         let value = line.split_once('=').map(|(_, value)| value.trim());
         let hint = match value {
-            _ if self.text.lines().any(is_fence) && value.is_none() => {
-                "keep only the text inside the Markdown fence"
-            }
             Some("True" | "TRUE" | "False" | "FALSE") => "write true and false in lower case",
             Some(value) if value.starts_with(char::is_alphanumeric) && DeValue::parse(value).is_err() => {
                 "put the value in quotes"
@@ -117,7 +114,6 @@ mod tests {
             ("steps = 1,000,000 # many", "x.toml:1:", "put the value in quotes"),
             ("quiet = True", "x.toml:1:9: ", "in lower case"),
             ("out = \"D:\\Users\"", "x.toml:1:", "single quotes"),
-            ("My file is this:\n```\na = 1\n```", "x.toml:1:", "inside the Markdown fence"),
             ("a = 1\na = 2", "x.toml:2:1: ", "duplicate key"),
             ("a-b = 1\nA_B = 2", "x.toml:2:1: ", "`A_B` is the same as `a-b`"),
         ] {

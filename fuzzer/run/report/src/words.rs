@@ -4,6 +4,8 @@ use crate::choice::{Choice, Link, Sent};
 use crate::contrast::{contrast, window};
 use crate::events::Events;
 use crate::values::{Field, Step};
+use std::borrow::Cow;
+use textwrap::{Options, WordSplitter};
 
 /// The name of the draw that preempts threads. Its value says nothing to a reader.
 const PREEMPT: &str = "preempt";
@@ -188,17 +190,9 @@ pub(crate) fn values(one: &str, other: &str) -> [String; 2] {
     contrast([one, other], VALUE_CHARS_MAX)
 }
 
-/// Text in lines of at most `width` characters. A word that is longer has a line of its own.
+/// Text in lines of at most `width` columns. A word that is longer has a line of its own.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split(' ') {
-        match lines.last_mut().filter(|line| line.chars().count() + 1 + word.chars().count() <= width) {
-            Some(line) => {
-                line.push(' ');
-                line.push_str(word);
-            }
-            None => lines.push(word.to_owned()),
-        }
-    }
-    lines
+    // Names such as `no-dir-sync` stay whole, so that they can be copied.
+    let options = Options::new(width).break_words(false).word_splitter(WordSplitter::NoHyphenation);
+    textwrap::wrap(text, options).into_iter().map(Cow::into_owned).collect()
 }

@@ -3,22 +3,22 @@
 use crate::exit::Error;
 use crate::session::Session;
 pub use crate::text::place;
-use crate::text::{decode, unfenced};
+use crate::text::decode;
 use misrule_world::text::TEXT_BYTES_MAX;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// An input file as UTF-8, in whichever encoding it was saved (see [`decode`]).
+/// The bytes of [`read_text`].
 ///
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
 pub fn read(session: &Session<'_>, shown: &Path) -> Result<Vec<u8>, Error> {
-    decoded(session, shown, TEXT_BYTES_MAX).map(String::into_bytes)
+    read_text(session, shown).map(String::into_bytes)
 }
 
-/// Like [`read`], and without a Markdown fence around the text.
+/// The text of an input file (see [`decode`]).
 ///
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
@@ -31,10 +31,6 @@ pub fn read_text(session: &Session<'_>, shown: &Path) -> Result<String, Error> {
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
 pub fn read_text_up_to(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<String, Error> {
-    decoded(session, shown, bytes_max).map(unfenced)
-}
-
-fn decoded(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<String, Error> {
     let problem = |text: String| Error::Input(format!("{}: {text}", shown.display()));
     let too_large = || problem(format!("larger than {} MiB", bytes_max >> 20));
     let file = File::open(session.at(shown)).map_err(|error| Error::unreadable(shown, &error))?;
@@ -49,7 +45,7 @@ fn decoded(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<Stri
     if bytes.len() > bytes_max {
         return Err(too_large());
     }
-    decode(bytes).map_err(|error| Error::Input(format!("{}:{error}", shown.display())))
+    decode(&bytes).map_err(|error| Error::Input(format!("{}:{error}", shown.display())))
 }
 
 /// Replaces `path` with `text`, atomically and durably: after a power failure the file has the old text or

@@ -1,6 +1,6 @@
-//! Counts, seeds, durations and sizes as people type them, or copy them from a report. Errors are messages
-//! for users.
+//! Counts, seeds, durations and sizes in flags and files. Errors are messages for users.
 
+use misrule_report::terminal::grouped;
 use misrule_world::STEPS_MAX;
 use std::time::Duration;
 
@@ -8,51 +8,26 @@ use std::time::Duration;
 /// than this.
 const DIGITS_MAX: usize = 18;
 
-/// Removes surrounding space, a leading `+`, underscores, and thousands separators (`1,000`, `1 000`,
-/// `1'000`). Returns `None` for any other separator between digits: `1,5` is not 15.
-fn ungrouped(text: &str) -> Option<String> {
-    let text = text.trim();
-    let chars = text.strip_prefix('+').unwrap_or(text).chars().filter(|c| *c != '_');
-    let chars: Vec<char> = chars.map(|c| if c.is_whitespace() { ' ' } else { c }).collect();
-    let mut out = String::new();
-    // The digits since the last separator, and whether they follow a decimal point.
-    let mut before = 0;
-    let mut is_fraction = false;
-    for (at, c) in chars.iter().enumerate() {
-        let after = || chars[at + 1..].iter().take_while(|c| c.is_ascii_digit()).count();
-        if c.is_ascii_digit() {
-            before += 1;
-            out.push(*c);
-            continue;
-        }
-        if before == 0 || !", '’".contains(*c) || after() == 0 {
-            out.push(*c);
-        } else if before > 3 || after() != 3 || is_fraction || out.starts_with('0') {
-            return None;
-        }
-        before = 0;
-        is_fraction = *c == '.';
-    }
-    (!out.contains("  ")).then_some(out)
-}
-
-/// The error for `1,500k`, which means 1.5k in much of the world.
-fn ambiguous_comma(text: &str) -> String {
-    format!("`{text}` is ambiguous; use a decimal point, or leave out the comma")
+/// The digits of `1,500,000`. `None` if a comma stands elsewhere: `1,5` is not 15.
+fn ungrouped(text: &str) -> Option<u64> {
+    text.replace(',', "").parse().ok().filter(|number| grouped(*number) == text)
 }
 
 fn digits(text: &str) -> usize {
     text.bytes().filter(u8::is_ascii_digit).count()
 }
 
-/// A count: `1000000`, `1,000,000`, `1_000_000`, `1e6`, `1.5M`, `2k`.
+/// A count: `1500000`, `1,500,000`, `1.5e6`, `1.5M`, `2k`.
 ///
 /// # Errors
-/// The text is not a whole number from 0, or is ambiguous.
+/// The text is not a whole number from 0.
 pub fn count(text: &str) -> Result<u64, String> {
     let error = || format!("`{text}` is not a count; write a whole number such as 1500000, 1.5e6 or 1.5M");
     let too_large = || format!("`{text}` is too large");
-    let plain = ungrouped(text).ok_or_else(error)?.to_ascii_lowercase();
+    if text.contains(',') {
+        return ungrouped(text).ok_or_else(error);
+    }
+    let plain = text.to_ascii_lowercase();
     let (number, suffix) =
         plain.split_at(plain.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(plain.len()));
     let zeros = match suffix.trim_start() {
@@ -64,16 +39,9 @@ pub fn count(text: &str) -> Result<u64, String> {
         _ => suffix.strip_prefix('e').and_then(|power| power.parse::<u32>().ok()).ok_or_else(error)?,
     };
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    if whole.is_empty() || fraction.contains('.') {
+    // `1.000` is a thousand in much of the world, so a fraction needs a suffix.
+    if whole.is_empty() || fraction.contains('.') || suffix.is_empty() && number.contains('.') {
         return Err(error());
-    }
-    if suffix.is_empty() && fraction.len() == 3 && whole.len() <= 3 {
-        return Err(format!(
-            "`{text}` is ambiguous; if the point separates thousands, write {whole}{fraction}"
-        ));
-    }
-    if !suffix.is_empty() && text.matches(',').count() == 1 {
-        return Err(ambiguous_comma(text));
     }
     let fraction = fraction.trim_end_matches('0');
     let zeros = zeros.checked_sub(fraction.len() as u32).ok_or_else(error)?;
@@ -120,7 +88,7 @@ pub fn length(text: &str) -> Result<u32, String> {
 /// # Errors
 /// The text is neither.
 pub fn seed(text: &str) -> Result<u64, String> {
-    let plain = ungrouped(text).unwrap_or_default().to_ascii_lowercase();
+    let plain = text.to_ascii_lowercase();
     let is_commit = [40, 64].contains(&plain.len()) && plain.bytes().all(|byte| byte.is_ascii_hexdigit());
     let hex = if is_commit { Some(&plain[..16]) } else { plain.strip_prefix("0x") };
     hex.map_or_else(|| plain.parse(), |hex| u64::from_str_radix(hex, 16))
@@ -134,22 +102,18 @@ pub fn seed(text: &str) -> Result<u64, String> {
 /// The text is not a duration, or is ambiguous.
 pub fn time(text: &str) -> Result<Duration, String> {
     let error = || format!("`{text}` is not a time; write 500ms, 30s, 5m, 1h30m or 7d");
-    let plain = ungrouped(text).ok_or_else(error)?;
-    let unit = plain.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.' || c == ' ');
-    if unit == "M" && digits(&plain) > 0 {
+    let unit = text.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.' || c == ' ');
+    if unit == "M" && digits(text) > 0 {
         return Err(format!("`{text}` could be minutes or months; write m or min for minutes"));
     }
-    if text.matches(',').count() == 1 && !unit.eq_ignore_ascii_case("ms") {
-        return Err(if plain.contains(',') { error() } else { ambiguous_comma(text) });
-    }
     // `campaign.toml` has this form. `humantime` counts it in nanoseconds, which overflow much sooner.
-    if let Some(Ok(milliseconds)) = plain.strip_suffix("ms").map(str::parse) {
+    if let Some(Ok(milliseconds)) = text.strip_suffix("ms").map(str::parse) {
         return Ok(Duration::from_millis(milliseconds));
     }
-    if digits(&plain) > DIGITS_MAX {
+    if digits(text) > DIGITS_MAX {
         return Err(format!("`{text}` has too many digits"));
     }
-    let plain = if unit.is_empty() { format!("{plain}s") } else { plain.to_ascii_lowercase() };
+    let plain = if unit.is_empty() { format!("{text}s") } else { text.to_ascii_lowercase() };
     let time = humantime::parse_duration(&plain).map_err(|_| error())?;
     if !time.subsec_nanos().is_multiple_of(1_000_000) {
         return Err(format!("`{text}` is not a whole number of milliseconds"));
@@ -175,7 +139,7 @@ pub fn patience(text: &str) -> Result<Duration, String> {
     })
 }
 
-/// A memory limit in MiB, rounded down: `4G`, `1.5 GB`, `512MiB`. A bare number is MiB. All units are powers
+/// A memory limit in MiB, rounded down: `4G`, `1.5GB`, `512MiB`. A bare number is MiB. All units are powers
 /// of 1024.
 ///
 /// # Errors
@@ -184,12 +148,12 @@ pub fn memory(text: &str) -> Result<u64, String> {
     /// The memory limits that a worker can have, in MiB.
     const MEMORY_MIB: std::ops::RangeInclusive<u64> = 64..=1 << 24;
     let error = || format!("`{text}` is not a size; write 512M, 4G or a number of MiB");
-    let plain = ungrouped(text).filter(|plain| digits(plain) <= DIGITS_MAX).ok_or_else(error)?;
-    if text.matches(',').count() == 1 && plain.contains(['g', 'G', 't', 'T']) {
-        return Err(ambiguous_comma(text));
+    // `parse-size` skips spaces between digits, and would read `4 0G` as 40G.
+    if digits(text) > DIGITS_MAX || text.split_once(' ').is_some_and(|(_, unit)| digits(unit) > 0) {
+        return Err(error());
     }
     let config = parse_size::Config::new().with_binary().with_default_factor(1 << 20);
-    let mib = config.parse_size(plain).map_err(|_| error())? >> 20;
+    let mib = config.parse_size(text).map_err(|_| error())? >> 20;
     if MEMORY_MIB.contains(&mib) {
         Ok(mib)
     } else {

@@ -4,7 +4,7 @@ use super::Experiment;
 use super::machine::Record;
 use super::row::Row;
 use misrule_host::exit::Error;
-use misrule_world::text::utf8;
+use misrule_host::text::decode;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -99,13 +99,9 @@ impl ExperimentDirectory {
         };
         // The torn line may end inside a character.
         let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-        let text = utf8(&bytes[..end])
-            .map_err(|error| Error::parse(&self.shown.join(name).display().to_string(), &error))?;
-        let lines = text
-            .trim_start_matches('\u{feff}')
-            .lines()
-            .enumerate()
-            .filter(|(_, line)| !line.trim().is_empty());
+        let text = decode(&bytes[..end])
+            .map_err(|error| Error::Input(format!("{}:{error}", self.shown.join(name).display())))?;
+        let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
         lines
             .map(|(at, line)| {
                 let place = || format!("{}: line {}", self.shown.join(name).display(), at + 1);

@@ -98,18 +98,20 @@ pub(crate) fn objects(rows: &[Named]) -> Value {
 /// As a CSV file (RFC 4180) with a line of names.
 pub(crate) fn csv(rows: &[Named]) -> String {
     let Some(first) = rows.first() else { return String::new() };
-    let mut out = first.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",") + "\n";
-    for row in rows {
-        out += &row.iter().map(|(_, value)| field(value)).collect::<Vec<_>>().join(",");
-        out.push('\n');
+    let mut writer = ::csv::Writer::from_writer(Vec::new());
+    let names = first.iter().map(|(name, _)| (*name).to_owned()).collect();
+    let values = rows.iter().map(|row| row.iter().map(|(_, value)| field(value)).collect::<Vec<_>>());
+    for record in std::iter::once(names).chain(values) {
+        writer.write_record(record).expect("all rows have the same columns");
     }
-    out
+    let bytes = writer.into_inner().expect("writing to memory cannot fail");
+    String::from_utf8(bytes).expect("all fields are text")
 }
 
 fn field(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) => text_field(text),
+        Value::String(text) => without_formulas(text),
         other => other.to_string(),
     }
 }
@@ -127,11 +129,6 @@ pub(super) fn without_formulas(text: &str) -> String {
         safe.push_str(cell);
     }
     safe
-}
-
-fn text_field(text: &str) -> String {
-    let safe = without_formulas(text);
-    if safe.contains([',', '"', '\n', '\r']) { format!("\"{}\"", safe.replace('"', "\"\"")) } else { safe }
 }
 
 #[cfg(test)]

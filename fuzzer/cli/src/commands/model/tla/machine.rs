@@ -67,7 +67,7 @@ impl Outside for Machine {
             return Err(format!("{path} is larger than {} MiB; --trace has no such limit", BYTES_MAX >> 20));
         }
         let text: Arc<str> =
-            misrule_host::text::decode(bytes).map_err(|error| format!("{path}:{error}"))?.into();
+            misrule_host::text::decode(&bytes).map_err(|error| format!("{path}:{error}"))?.into();
         texts.insert(path.to_owned(), Arc::clone(&text));
         Ok(text)
     }

@@ -32,14 +32,15 @@ fn open(session: &Session<'_>, path: &Path) -> Result<Box<dyn BufRead>, Error> {
     let mut reader = BufReader::with_capacity(1 << 16, File::open(session.at(path)).map_err(unreadable)?);
     let start = reader.fill_buf().map_err(unreadable)?;
     let ends_in_returns = start.contains(&b'\r') && !start.contains(&b'\n');
-    if !ends_in_returns && !start.iter().take(4).any(|byte| *byte == 0) {
+    let is_utf_16 = matches!(start, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
+    if !ends_in_returns && !is_utf_16 {
         return Ok(Box::new(reader));
     }
     let mut bytes = Vec::new();
     if reader.take(WHOLE_MAX).read_to_end(&mut bytes).map_err(unreadable)? as u64 == WHOLE_MAX {
         return Err(Error::Input(format!("{}: save a trace of this size as UTF-8, with LF", path.display())));
     }
-    let text = decode(bytes).map_err(|error| Error::Input(format!("{}:{error}", path.display())))?;
+    let text = decode(&bytes).map_err(|error| Error::Input(format!("{}:{error}", path.display())))?;
     Ok(Box::new(Cursor::new(text)))
 }
 
@@ -55,8 +56,8 @@ fn follow(trace: &mut Trace, mut reader: impl BufRead, path: &Path) -> Result<Fo
             LINE_MAX => return Err(wrong(1, &format!("the line is longer than {} MiB", LINE_MAX >> 20))),
             _ => {}
         }
-        let text = decode(bytes)
-            .map_err(|_| wrong(1, "the line is not text; unpack the file, or save it as UTF-8"))?;
+        let text = decode(&bytes)
+            .map_err(|_| wrong(1, "expected UTF-8 text; save the file as UTF-8"))?;
         if text.trim().is_empty() {
             continue;
         }

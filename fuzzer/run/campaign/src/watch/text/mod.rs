@@ -3,6 +3,7 @@
 use misrule_files::status::{FailureStatus, Status};
 use misrule_report::Style;
 use misrule_report::terminal::{DIM, RED, clean, grouped};
+use unicode_width::UnicodeWidthStr;
 
 /// The most columns of the block.
 const WIDTH_MAX: usize = 80;
@@ -249,13 +250,10 @@ fn floor(value: f64) -> u64 {
     value as u64
 }
 
-/// An upper bound on the terminal columns of a text. Any character outside ASCII may take two.
+/// The columns of a text in a terminal that shows characters of ambiguous width as wide. A line that wraps
+/// would break the redrawing of the block.
 fn columns(text: &str) -> usize {
-    text.chars().map(column).sum()
-}
-
-fn column(letter: char) -> usize {
-    if letter.is_ascii() { 1 } else { 2 }
+    text.width_cjk()
 }
 
 /// The text, or as much of it as fits before an ellipsis.
@@ -263,14 +261,8 @@ fn cut(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_owned();
     }
-    let mut left = width.saturating_sub(column('…'));
-    let fits = |letter: &char| {
-        let fits = column(*letter) <= left;
-        left = left.saturating_sub(column(*letter));
-        fits
-    };
-    let kept: String = text.chars().take_while(fits).collect();
-    if width < column('…') { kept } else { kept + "…" }
+    let shortened = text.char_indices().map(|(end, _)| format!("{}…", &text[..end]));
+    shortened.take_while(|text| columns(text) <= width).last().unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
 //! `rows.csv`: one line for each campaign, without its coverage, so that it is small enough to commit.
 
-mod records;
 #[cfg(test)]
 mod tests;
 
 use super::csv::{self, Named};
 use crate::experiment::Experiment;
+use ::csv::{Position, ReaderBuilder, StringRecord, Trim};
 use crate::experiment::row::{End, Row};
 use misrule_host::exit::Error;
-use records::{Problem, Record, records};
+use misrule_host::text::place;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -44,29 +44,32 @@ fn named(row: &Row) -> Named {
 
 /// Reads the file `name`, all of whose rows must belong to `experiment`.
 pub(super) fn read(name: &str, text: &str, experiment: &Experiment) -> Result<Vec<Row>, Error> {
-    parse(text, experiment).map_err(|(line, text)| Error::Input(format!("{name}:{line}: {text}")))
-}
-
-fn parse(text: &str, experiment: &Experiment) -> Result<Vec<Row>, Problem> {
-    let records = records(text)?;
-    let (header, records) = records.split_first().ok_or_else(|| (1, "the file is empty".to_owned()))?;
-    let columns = columns(&header.fields).map_err(|text| (header.line, text))?;
-    let mut lines = BTreeMap::new();
+    let line = |record: &StringRecord| {
+        // A record's position is before the line ends and the empty lines that precede it.
+        let rest = &text[record.position().map_or(0, Position::byte) as usize..];
+        place(text, text.len() - rest.trim_start_matches(['\r', '\n']).len()).0
+    };
+    let wrong = |record, problem: String| Error::Input(format!("{name}:{}: {problem}", line(record)));
+    let mut builder = ReaderBuilder::new();
+    let reader = builder.has_headers(false).flexible(true).trim(Trim::All).from_reader(text.as_bytes());
+    let records: Result<Vec<StringRecord>, _> = reader.into_records().collect();
+    let records = records.map_err(|error| Error::Input(format!("{name}: {error}")))?;
+    let mut records = records.iter().filter(|record| record.iter().any(|field| !field.is_empty()));
+    let header = records.next().ok_or_else(|| Error::Input(format!("{name}:1: the file is empty")))?;
+    let columns = columns(header).map_err(|problem| wrong(header, problem))?;
+    let mut seen = BTreeMap::new();
     let mut rows = Vec::new();
-    for Record { line, fields } in records {
-        if fields.len() != header.fields.len() {
-            let text =
-                format!("the header has {} fields, and this row {}", header.fields.len(), fields.len());
-            return Err((*line, text));
+    for record in records {
+        if record.len() != header.len() {
+            let problem = format!("the header has {} fields, and this row {}", header.len(), record.len());
+            return Err(wrong(record, problem));
         }
-        let row =
-            Fields { columns: &columns, values: fields }.row(experiment).map_err(|text| (*line, text))?;
+        let row = Fields { columns: &columns, values: record }.row(experiment);
+        let row = row.map_err(|problem| wrong(record, problem))?;
         let Row { bug, arm, campaign, .. } = &row;
-        if let Some(first) = lines.insert((bug.clone(), arm.clone(), *campaign), line) {
-            return Err((
-                *line,
-                format!("campaign {campaign} of bug `{bug}`, arm `{arm}` is also on line {first}"),
-            ));
+        if let Some(first) = seen.insert((bug.clone(), arm.clone(), *campaign), record).map(line) {
+            let problem = format!("campaign {campaign} of bug `{bug}`, arm `{arm}` is also on line {first}");
+            return Err(wrong(record, problem));
         }
         rows.push(row);
     }
@@ -74,7 +77,7 @@ fn parse(text: &str, experiment: &Experiment) -> Result<Vec<Row>, Problem> {
 }
 
 /// The position of each column.
-fn columns(names: &[String]) -> Result<BTreeMap<String, usize>, String> {
+fn columns(names: &StringRecord) -> Result<BTreeMap<String, usize>, String> {
     let mut columns = BTreeMap::new();
     for (at, name) in names.iter().enumerate().filter(|(_, name)| !name.is_empty()) {
         if columns.insert(name.to_lowercase().replace([' ', '-'], "_"), at).is_some() {
@@ -82,7 +85,7 @@ fn columns(names: &[String]) -> Result<BTreeMap<String, usize>, String> {
         }
     }
     match NEEDED.iter().find(|name| !columns.contains_key(**name)) {
-        Some(name) => Err(format!("no column `{name}`; the first line must name {}", NEEDED.join(", "))),
+        Some(name) => Err(format!("no column `{name}`; the first line must have {}", NEEDED.join(","))),
         None => Ok(columns),
     }
 }
@@ -95,7 +98,7 @@ fn is_name(field: &str, name: &str) -> bool {
 /// The fields of a row by the names of their columns.
 struct Fields<'a> {
     columns: &'a BTreeMap<String, usize>,
-    values: &'a [String],
+    values: &'a StringRecord,
 }
 
 impl Fields<'_> {

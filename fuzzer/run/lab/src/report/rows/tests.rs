@@ -46,11 +46,9 @@ fn rows_are_read_as_they_are_written() {
 fn a_spreadsheet_may_save_them() {
     let rows = |text: &str| read("x.csv", text, &experiment()).unwrap();
     for (from, to) in [
-        ("bug", "\u{feff}Bug"),
+        ("bug", "Bug"),
         ("\n", "\r\n"),
         ("\n", ",,\n,,\n\n"),
-        (",", ";"),
-        (",", "\t"),
         (",", " , "),
         ("found", "\"Found\""),
         ("40", "40.0"),
@@ -65,12 +63,13 @@ fn an_error_has_its_line() {
     for (from, to, expected) in [
         (ROWS, "", "1: the file is empty"),
         ("end", "result", "1: no column `end`"),
+        (",", ";", "1: no column `bug`; the first line must have bug,arm,"),
         ("end", "arm", "1: two columns are called `arm`"),
         ("0.5", "0,5", "2: the header has 7 fields, and this row 8"),
         ("0.5", "NaN", "2: `seconds` is `NaN`; expected a number"),
         ("0.5", "-1", "2: `seconds` is `-1`"),
         ("40", "", "2: `steps` is empty"),
-        ("found", "\"found", "2: a quote is never closed"),
+        ("found", "\"found", "2: the header has 7 fields, and this row 4"),
         ("lost", "gone", "3: `end` is `gone`; expected found or censored or lost"),
         ("t,a,2", "\r\nt,b,2", "4: `arm` is `b`; expected one of the experiment file: a"),
         ("a,2", "a,1", "3: campaign 1 of bug `t`, arm `a` is also on line 2"),
