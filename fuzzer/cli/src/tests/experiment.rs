@@ -59,12 +59,12 @@ fn a_repeat_has_the_same_executions_and_sees_only_other_lenses() {
     let sandbox = Sandbox::new();
     let fuzz = "fuzz toy --set safe=on --seed 1 --executions 30 --steps-max 60 --strategy";
     sandbox.run(&format!("{fuzz} frontier --lens pairs --out guided"));
-    let reach = sandbox.run("lens guided --measure pairs,trace").json();
-    assert_eq!(reach["states"].as_object().unwrap().keys().collect::<Vec<_>>(), ["trace"]);
+    let reach = sandbox.run("lens guided --measure pairs,happens-before").json();
+    assert_eq!(reach["states"].as_object().unwrap().keys().collect::<Vec<_>>(), ["happens-before"]);
 
     let watched = sandbox.run(&format!("{fuzz} rounds --lens pairs --out watched --json")).json();
     sandbox.run(&format!("{fuzz} rounds --out r"));
-    let reach = sandbox.run("lens r --measure trace,pairs").json();
+    let reach = sandbox.run("lens r --measure happens-before,pairs").json();
     assert_eq!(watched["cells"]["pairs@impl"], reach["states"]["pairs@impl"].as_object().unwrap().len());
 
     sandbox.write("r/manifest.json", &sandbox.read("r/manifest.json").replace(": 60", ": 50"));
@@ -75,12 +75,12 @@ fn a_repeat_has_the_same_executions_and_sees_only_other_lenses() {
 #[cfg(target_os = "linux")]
 fn a_campaign_gives_the_default_arm_and_no_key_of_it_is_dropped_silently() {
     let sandbox = Sandbox::new();
-    let keys = "vary = ['safe=on/off']\nguidance = 'frontier'\nlens = 'trace'\nsteps-max = 50\ntime = '1h'";
+    let keys = "vary = ['safe=on/off']\nguidance = 'frontier'\nlens = 'shape'\nsteps-max = 50\ntime = '1h'";
     sandbox.write("misrule.toml", &format!("[nightly]\ntarget = 'toy'\n{keys}"));
     let ran = sandbox.run("experiment nightly --dry-run --out r");
     let plan = sandbox.read("r/experiment.toml");
     assert!(plan.contains("\nvary = [\"safe=on/off\"]\n"), "{plan}");
-    assert!(plan.contains("name = \"default\"\nstrategy = \"frontier\"\nlens = \"trace\"\n"), "{plan}");
+    assert!(plan.contains("name = \"default\"\nstrategy = \"frontier\"\nlens = \"shape\"\n"), "{plan}");
     assert!(ran.err.contains("the arms run without `steps-max` of the campaign `nightly`"), "{ran:?}");
 
     sandbox.run("experiment toy --dry-run --out plain");

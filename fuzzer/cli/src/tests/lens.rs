@@ -8,7 +8,7 @@ use serde_json::json;
 fn nightly_a_run_tells_what_its_lenses_were_worth() {
     let sandbox = Sandbox::new();
     let fuzz = "fuzz toy --set safe=on --seed 1 --steps 1100000 --stop-after 0 --liveness never --quiet";
-    let ran = sandbox.run(&format!("{fuzz} --lens pairs,trace --out r --json"));
+    let ran = sandbox.run(&format!("{fuzz} --lens pairs,happens-before --out r --json"));
     assert_eq!(ran.code, 0, "{ran:?}");
     let (counted, file) = (ran.json(), sandbox.read("r/lenses.jsonl"));
     assert!(file.len() < 64 << 10, "{}", file.len());
@@ -29,7 +29,7 @@ fn nightly_a_run_tells_what_its_lenses_were_worth() {
     assert!(!told.out.contains("model "), "the toy has no model: {}", told.out);
 
     // The same seed gives the same file but for the clock.
-    sandbox.run(&format!("{fuzz} --lens pairs,trace --out again"));
+    sandbox.run(&format!("{fuzz} --lens pairs,happens-before --out again"));
     let without_clock = |text: &str| {
         let mut lines: Vec<serde_json::Value> =
             text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
@@ -45,7 +45,7 @@ fn nightly_a_run_tells_what_its_lenses_were_worth() {
 fn a_run_without_lenses_and_a_short_one_say_so() {
     let sandbox = Sandbox::new();
     sandbox.run("fuzz toy --set safe=on --seed 1 --executions 5 --strategy random --out none");
-    sandbox.run("fuzz toy --set safe=on --seed 1 --executions 5 --lens trace --out short");
+    sandbox.run("fuzz toy --set safe=on --seed 1 --executions 5 --lens shape --out short");
     let told = sandbox.run("lens none short");
     assert!(told.out.contains("no lens was on"), "{}", told.out);
     assert_eq!((told.last("lenses"), told.last("unknown")), ("1", "1"), "{}", told.out);

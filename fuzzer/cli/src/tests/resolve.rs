@@ -56,11 +56,11 @@ fn lenses_resolve_to_full_names() {
         assert!(of_default(&target, None, strategy).unwrap().is_empty());
     }
     assert!(of_default(&target, Some("none"), "frontier").is_err());
-    assert_eq!(get(&target, Some("trace,pairs")), ["pairs@model", "trace"], "signals come last");
+    assert_eq!(get(&target, Some("shape,pairs")), ["pairs@model", "shape"], "signals come last");
     assert_eq!(get(&target, Some("role+commit,up@impl")), ["role+commit@model", "up@impl"], "facets");
     assert!(of_default(&target, Some("role+role"), "frontier").is_err());
     let error = |given| of_default(&target, Some(given), "frontier").unwrap_err().to_string();
-    assert!(error("tracce").contains("`trace`?"));
+    assert!(error("shappe").contains("`shape`?"));
     assert!(
         error("piars").contains("unknown lens `piars` (did you mean `pairs@impl`?)")
             || error("piars").contains("known: pairs@model"),

@@ -83,8 +83,7 @@ impl Campaign {
         self
     }
 
-    /// Picks what counts as new coverage: lenses and signals, joined by commas. Finer ones join only if
-    /// `adaptive` is among them.
+    /// Picks what counts as new coverage: lenses and signals, joined by commas.
     pub fn lens(mut self, names: &str) -> Self {
         self.options.lens = Some(names.to_owned());
         self

@@ -2,7 +2,7 @@
 
 use crate::goals::following::{self, Following};
 use crate::goals::scenario;
-use crate::lenses::{self, lens_and_views, spelled, without_adaptive};
+use crate::lenses::{self, lens_and_views, spelled};
 use crate::options::{CAMPAIGN, Options, Start};
 use crate::{goals, vary};
 use misrule_engine::{Budget, Combination, Drawn};
@@ -18,7 +18,7 @@ use misrule_host::session::Session;
 use misrule_host::{build, clock};
 use misrule_models::stable_hash;
 use misrule_report::Style;
-use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, refinements};
+use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen};
 use misrule_world::observe::has_spec_lens;
 use misrule_world::{Contract, Run, Settings, Setup, Target, Vocabulary, mix};
 use serde_json::{Map, Value, json};
@@ -73,7 +73,6 @@ impl<'a> Plan<'a> {
         let following = Following::new(asked, target, &setup, spec.as_ref())?;
         let reporting = following.as_ref().and_then(Following::spec);
         let attached = spec::attached(target, reporting.or(spec.as_ref()), &views)?;
-        let (lens, adapts) = without_adaptive(lens, strategy)?;
         let faults = resolve::faults(session, &asked.faults)?;
         let found = scenario::find(session, target, asked)?;
         let written = found.as_ref().map(|found| found.parse(&attached, &setup, &varied, faults));
@@ -92,13 +91,12 @@ impl<'a> Plan<'a> {
         let search = misrule_search::Options {
             seed: asked.seed.unwrap_or_else(|| drawn_seed(asked, now)),
             guidance: strategy.to_owned(),
-            refinements: if adapts { refinements(&attached, &lenses) } else { Vec::new() },
             faults,
             varied,
             ..limits_of(asked, &attached, &setup, workers)
         };
         let options = Options {
-            lens: Some(spelled(&lenses, adapts)),
+            lens: Some(spelled(&lenses)),
             spec: spec.as_ref().map_or_default(Spec::given),
             spec_text: spec,
             views: if following.is_some() { asked.views.clone() } else { Vec::new() },
@@ -362,7 +360,6 @@ impl<'a> Plan<'a> {
             "shards": options.shards,
             "guidance": options.strategy,
             "lens": self.setup.lenses,
-            "refinements": self.search.refinements,
             "contract": options.contract,
             "faults": options.faults,
             "settings": self.settings(),

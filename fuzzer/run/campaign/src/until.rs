@@ -23,7 +23,7 @@ fn never_stops(plan: &Plan<'_>, name: &str) -> Option<String> {
     let combinations = || std::iter::once(Combination::default()).chain(vary::probes(&search.varied));
     let runs = || combinations().filter_map(|combination| plan.open(combination).ok());
     let mut setups = combinations().filter_map(|combination| plan.setup_of(combination).ok());
-    let lens_runs_model = has_model_lens(&plan.setup.lenses) || has_model_lens(&search.refinements);
+    let lens_runs_model = has_model_lens(&plan.setup.lenses);
     let why = match source(target, name) {
         Some(Source::Refusal | Source::Conformance | Source::ModelProperty) => {
             if !setups.any(|setup| target.is_modelled(&setup.settings)) {

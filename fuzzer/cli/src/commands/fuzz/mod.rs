@@ -21,8 +21,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 const STRATEGY_HELP: &str = "Search strategy; `misrule list` describes them [default: mixed]";
-const LENS_HELP: &str = "Lenses that guide the search, e.g. `pairs,shape`; `none` for none; `adaptive` adds \
-    finer ones over time [default: depends on the strategy]";
+const LENS_HELP: &str = "Lenses that guide the search, e.g. `pairs,shape`; `none` for none \
+    [default: depends on the strategy]";
 
 /// Searches schedules for one that breaks the target, and minimizes what it finds
 ///
@@ -192,9 +192,6 @@ pub(super) struct Arguments {
     /// `scenario` has its `stages`, how many have `matched`, the first `missing` one, what happened
     /// `instead`, the `executions` that matched all, the `path` and the `nodes` of its schedule, events that
     /// have `never_happened`, and the first stage of --follow that was `skipped`.
-    ///
-    /// `granularity` has the lenses that are `guiding` at the end, and the `changes`: after how many `steps`
-    /// a `lens` has `joined`, or a `facet` of it has `flooded`.
     ///
     /// `calls` counts requests: `answered` includes `failed`, and `ignored` responses came too late. Several
     /// branches may end a request that was asked before them, so more can end than were `asked`.

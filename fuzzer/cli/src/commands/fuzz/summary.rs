@@ -100,7 +100,6 @@ impl CampaignSummary<'_> {
         object["requests"] = self.requests();
         object["corpus"] = self.corpus().into();
         object["varied"] = varied::as_json(&plan.search.varied, summary);
-        object["granularity"] = misrule_campaign::lenses::as_json(summary);
         self.add_time(&mut object);
         object
     }
@@ -333,7 +332,6 @@ impl CampaignSummary<'_> {
                 counted(summary.kept as u64, "schedule")
             );
         }
-        out.push_str(&misrule_campaign::lenses::in_words(summary));
         out.push_str(&misrule_campaign::vary::covered(&self.0.plan.search.varied, summary));
         out.extend(self.function_words());
         out.extend(self.corpus_words());

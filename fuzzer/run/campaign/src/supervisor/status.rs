@@ -42,7 +42,7 @@ impl Activity {
         let servers = campaign.target.is_of_servers().then_some(&summary.extra.servers);
         self.problems.extend(inconclusive::warning(summary, servers));
         self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
-        self.guiding = crate::lenses::guiding(summary);
+        self.guiding.clone_from(&summary.lenses);
         self.exercised = problems::exercised(summary, campaign);
         self.problems.extend(followed.iter().flat_map(Followed::problems));
         self.exercised.extend(followed.iter().flat_map(Followed::exercised));

@@ -482,7 +482,7 @@ mod tests {
             ("set = ", "env = { MUTANT = 7 }\nset = "),
             ("set = ", "message = 'lost'\nset = "),
             ("set = ", "path = 'old/bin'\nset = "),
-            ("\"random\"", "\"corpus\""),
+            ("\"random\"", "\"rounds\""),
         ] {
             assert_ne!(hash(&GOOD.replace(from, to)), first, "{to}");
         }

@@ -12,7 +12,7 @@ use misrule_files::resolve;
 use misrule_host::exit::Error;
 use misrule_host::files::read_text;
 use misrule_host::session::Session;
-use misrule_search::{ADAPTIVE, Campaign, Conformance, RecoveryWhen, Snapshots, Tasks, Work};
+use misrule_search::{Campaign, Conformance, RecoveryWhen, Snapshots, Tasks, Work};
 use misrule_world::Setup;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -30,7 +30,6 @@ struct Manifest {
     shards: u32,
     guidance: String,
     lens: Vec<String>,
-    refinements: Vec<String>,
     contract: String,
     faults: String,
     settings: BTreeMap<String, String>,
@@ -61,13 +60,11 @@ impl Manifest {
     }
 
     fn options(&self) -> Options {
-        let adaptive = (!self.refinements.is_empty()).then_some(ADAPTIVE);
-        let lenses: Vec<&str> = self.lens.iter().map(String::as_str).chain(adaptive).collect();
         Options {
             seed: Some(self.seed),
             shards: self.shards,
             strategy: Some(self.guidance.clone()),
-            lens: Some(lenses.join(",")),
+            lens: Some(self.lens.join(",")),
             executions: self.stop_after_executions,
             stop_after: 0,
             steps_max: Some(self.steps_max),

@@ -3,7 +3,6 @@
 use super::effort::Effort;
 use super::figures::{CellFigures, Comparison};
 use crate::experiment::row::{End, overruns};
-use crate::statistics::Interval;
 use serde_json::{Map, Value, json};
 
 /// Named values, in order.
@@ -60,11 +59,9 @@ pub(crate) fn comparison(comparison: &Comparison<'_>) -> Named {
     let first = comparison.first;
     let second = comparison.second;
     let verdict = comparison.verdict();
-    let effect = comparison.effect;
     let test = comparison.test;
     let tested = comparison.corrected.is_some();
     let if_tested = |value: f64| if tested { number(value) } else { Value::Null };
-    let sooner = |of: fn((f64, Interval)) -> f64| comparison.sooner.map_or(Value::Null, |it| number(of(it)));
     vec![
         ("bug", json!(first.cell.bug.name)),
         ("arm", json!(first.cell.arm.name)),
@@ -74,17 +71,10 @@ pub(crate) fn comparison(comparison: &Comparison<'_>) -> Named {
         ("campaigns_against", json!(second.times.len())),
         ("median", json!(first.median())),
         ("median_against", json!(second.median())),
-        ("times_sooner", sooner(|(ratio, _)| ratio)),
-        ("times_sooner_low", sooner(|(_, interval)| interval.low)),
-        ("times_sooner_high", sooner(|(_, interval)| interval.high)),
-        ("a12", number(effect.value)),
-        ("a12_low", number(effect.interval.low)),
-        ("a12_high", number(effect.interval.high)),
         ("log_rank_statistic", if_tested(test.statistic)),
         ("log_rank_p", if_tested(test.p)),
         ("log_rank_p_corrected", json!(comparison.corrected)),
         ("hazard_ratio", number(test.hazard_ratio)),
-        ("campaigns_needed", json!(comparison.needed)),
         ("sentence", json!(verdict.text)),
     ]
 }

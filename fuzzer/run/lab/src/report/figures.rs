@@ -3,8 +3,7 @@
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, Cell, Experiment};
 use crate::statistics::{
-    Effect, Interval, LogRank, RestrictedMean, SIGNIFICANT, Time, a12, campaigns_needed, holm, log_rank,
-    median, median_interval, restricted_mean, wilson,
+    Interval, LogRank, RestrictedMean, Time, holm, log_rank, median, median_interval, restricted_mean, wilson,
 };
 
 /// Groups of fewer campaigns are not tested, because the log-rank test is a large-sample approximation.
@@ -24,14 +23,9 @@ pub(crate) struct CellFigures<'a> {
 pub(crate) struct Comparison<'a> {
     pub(crate) first: &'a CellFigures<'a>,
     pub(crate) second: &'a CellFigures<'a>,
-    pub(crate) effect: Effect,
     pub(crate) test: LogRank,
     /// `test.p`, corrected over all comparisons that can be tested; `None` if this one cannot.
     pub(crate) corrected: Option<f64>,
-    /// How many times sooner the arm is, by restricted means; `None` if the arm or the baseline has not run.
-    pub(crate) sooner: Option<(f64, Interval)>,
-    /// How many campaigns per arm would confirm the observed difference.
-    pub(crate) needed: Option<u64>,
 }
 
 impl Budget {
@@ -67,11 +61,6 @@ impl Budget {
 impl CellFigures<'_> {
     pub(crate) fn count(&self, end: End) -> usize {
         end.count(self.rows.iter().copied())
-    }
-
-    /// How many campaigns did not find the bug, for whatever reason.
-    pub(crate) fn misses(&self) -> usize {
-        self.rows.len() - self.count(End::Found)
     }
 
     /// The share of campaigns that found the bug, with its interval.
@@ -131,10 +120,9 @@ pub(crate) fn comparisons<'a>(experiment: &Experiment, cells: &'a [CellFigures<'
         pairs.iter().map(|(first, second)| log_rank(&first.times, &second.times)).collect();
     let tested: Vec<usize> = (0..pairs.len()).filter(|at| can_test(pairs[*at].0, pairs[*at].1)).collect();
     let corrected = holm(&tested.iter().map(|at| tests[*at].p).collect::<Vec<_>>());
-    let level = SIGNIFICANT / f64::from(tested.len().max(1) as u32);
     let one = |(at, (first, second)): (usize, &(&'a CellFigures<'a>, &'a CellFigures<'a>))| {
         let corrected = tested.iter().position(|tested| *tested == at).map(|place| corrected[place]);
-        compare(first, second, tests[at], corrected, level)
+        Comparison { first, second, test: tests[at], corrected }
     };
     pairs.iter().enumerate().map(one).collect()
 }
@@ -143,29 +131,4 @@ pub(crate) fn comparisons<'a>(experiment: &Experiment, cells: &'a [CellFigures<'
 fn can_test(first: &CellFigures<'_>, second: &CellFigures<'_>) -> bool {
     let enough = |cell: &CellFigures<'_>| cell.times.len() >= CAMPAIGNS_TO_TEST;
     enough(first) && enough(second) && first.times.iter().chain(&second.times).any(|time| time.found)
-}
-
-fn compare<'a>(
-    first: &'a CellFigures<'a>,
-    second: &'a CellFigures<'a>,
-    test: LogRank,
-    corrected: Option<f64>,
-    level: f64,
-) -> Comparison<'a> {
-    let some = !first.times.is_empty() && !second.times.is_empty();
-    let sooner = some.then(|| second.mean().ratio(first.mean()));
-    let found = |cell: &CellFigures<'_>| {
-        f64::from(cell.count(End::Found) as u32) / f64::from(cell.times.len().max(1) as u32)
-    };
-    let needed = campaigns_needed(test.hazard_ratio, found(first), found(second), level);
-    Comparison {
-        effect: a12(&first.times, &second.times),
-        test,
-        corrected,
-        sooner,
-        // The estimate matters only if the existing campaigns were too few, so it must exceed their number.
-        needed: needed.map(|needed| needed.max(first.times.len().max(second.times.len()) as u64 + 1)),
-        first,
-        second,
-    }
 }

@@ -6,7 +6,6 @@ mod effort;
 mod figures;
 mod granularity;
 mod least;
-mod overall;
 mod rates;
 mod results;
 mod rows;
@@ -36,7 +35,7 @@ use std::path::{Path, PathBuf};
 /// A bug is hard if all arms together spend more than a tenth of its budget per find. A campaign that overran
 /// or was lost is a miss that cost its budget.
 ///
-/// For each bug and arm there is a verdict, or the number of campaigns that a verdict would need.
+/// For each bug, a log-rank test says whether an arm finds it sooner or later than the baseline.
 ///
 /// report.html is self-contained. rates.csv, cells.csv and comparisons.csv have its figures. rows.csv has one
 /// line per campaign: commit a copy of it, and report on that later. For the report of a single campaign, see
@@ -188,14 +187,12 @@ fn write_files(results: &Results<'_>, out: &Path, command: &str, commands: &Comm
 }
 
 fn as_json(results: &Results<'_>, page: &str) -> Value {
-    let overall: Vec<csv::Named> = results.overall.iter().map(overall::Overall::named).collect();
     let mut object = json!({
         "command": "report",
         "question": results.experiment.question,
         "registration": results.source.registration,
         "against": results.experiment.against,
         "against_is_registered": results.registered_against().is_none(),
-        "overall": csv::objects(&overall),
         "bugs": csv::objects(&results.rates.named_bugs()),
         "overran": overruns(results.rows),
         "lost": End::Lost.count(results.rows),
@@ -212,9 +209,6 @@ fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Res
     writeln!(session.out, "{}\n", clean(&results.experiment.question))?;
     for verdict in results.comparisons.iter().map(line) {
         writeln!(session.out, "{verdict}")?;
-    }
-    for overall in &results.overall {
-        writeln!(session.out, "{:<18}  {}", "all bugs", clean(&overall.sentence()))?;
     }
     write_table(results.rates.difficulty_table(), session)?;
     write_table(results.rates.subgroup_table(), session)?;

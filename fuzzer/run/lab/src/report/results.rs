@@ -3,7 +3,6 @@
 use super::effort::Effort;
 use super::figures::{CellFigures, Comparison, cells, comparisons};
 use super::granularity::Granularities;
-use super::overall::{self, Overall, overall};
 use super::rates::Rates;
 use super::source::Source;
 use super::verdict::{median, probability, short};
@@ -24,7 +23,6 @@ pub(crate) struct Results<'a> {
     pub(crate) rows: &'a [Row],
     pub(crate) cells: &'a [CellFigures<'a>],
     pub(crate) comparisons: &'a [Comparison<'a>],
-    pub(crate) overall: Vec<Overall<'a>>,
     pub(crate) rates: Rates<'a>,
     pub(crate) granularities: Option<Granularities<'a>>,
 }
@@ -36,7 +34,6 @@ pub(crate) fn with_results<T>(source: &Source, against: &str, then: impl FnOnce(
     let rows = &source.rows;
     let cells = cells(experiment, rows);
     let comparisons = comparisons(experiment, &cells);
-    let overall = overall(experiment, &comparisons);
     let rates = Rates::of(experiment, &cells);
     // A CSV file has no goals or states.
     let granularities = Granularities::of(experiment, &cells, rows).filter(|_| !source.records.is_empty());
@@ -46,7 +43,6 @@ pub(crate) fn with_results<T>(source: &Source, against: &str, then: impl FnOnce(
         rows,
         cells: &cells,
         comparisons: &comparisons,
-        overall,
         rates,
         granularities,
     })
@@ -55,8 +51,7 @@ pub(crate) fn with_results<T>(source: &Source, against: &str, then: impl FnOnce(
 impl Results<'_> {
     /// The page, which `command` writes.
     pub(crate) fn page(&self, command: &str) -> Page {
-        let mut tables = Vec::from_iter(overall::table(&self.overall));
-        tables.push(self.bug_table());
+        let mut tables = vec![self.bug_table()];
         if !self.comparisons.is_empty() {
             tables.push(self.comparison_table());
         }
@@ -206,24 +201,21 @@ impl Results<'_> {
 
     fn comparison_table(&self) -> Table {
         let heads =
-            ["bug", "arm", "campaigns", "median", "against", "times sooner", "A12", "p", "p corrected"];
+            ["bug", "arm", "campaigns", "median", "against", "p", "p corrected"];
         let row = |comparison: &Comparison<'_>| {
             let first = comparison.first;
             let second = comparison.second;
             let mut row = vec![first.cell.bug.name.clone(), first.cell.arm.name.clone()];
-            let Some((sooner, interval)) = comparison.sooner else {
+            if first.times.is_empty() || second.times.is_empty() {
                 row.push(MISSING.to_owned());
                 row.resize(heads.len(), String::new());
                 return row;
-            };
-            let effect = comparison.effect;
+            }
             let tested = comparison.corrected;
             row.extend([
                 format!("{} and {}", first.times.len(), second.times.len()),
                 median(first),
                 median(second),
-                format!("{} [{}]", short(sooner), ends(interval)),
-                format!("{:.2} [{:.2}, {:.2}]", effect.value, effect.interval.low, effect.interval.high),
                 tested.map_or_else(|| "too few".to_owned(), |_| probability(comparison.test.p)),
                 tested.map_or_else(String::new, probability),
             ]);
@@ -232,9 +224,7 @@ impl Results<'_> {
         Table {
             title: "Comparisons".to_owned(),
             caption: format!(
-                "Every arm against `{}`. Times sooner: ratio of the means in the budget. A12: chance that \
-                 a campaign of the arm is faster. p: log-rank test; corrected by Holm's method \
-                 over all rows.",
+                "Every arm against `{}`. p: log-rank test; corrected by Holm's method over all rows.",
                 self.experiment.against
             ),
             columns: heads.map(str::to_owned).to_vec(),
@@ -374,10 +364,6 @@ fn median_with_interval(cell: &CellFigures<'_>) -> String {
     let horizon = short(cell.cell.bug.budget.horizon());
     let end = |value: f64| if value.is_finite() { short(value) } else { format!("over {horizon}") };
     if low.is_finite() { format!("{} [{}, {}]", median(cell), end(low), end(high)) } else { median(cell) }
-}
-
-fn ends(interval: Interval) -> String {
-    format!("{}, {}", short(interval.low), short(interval.high))
 }
 
 fn percents(interval: Interval) -> String {

@@ -4,10 +4,6 @@ use super::figures::{CAMPAIGNS_TO_TEST, CellFigures, Comparison};
 use crate::experiment::row::End;
 use crate::page::{Verdict, VerdictKind};
 use crate::statistics::SIGNIFICANT;
-use misrule_report::terminal::grouped;
-
-/// More campaigns than this are not worth asking for.
-const NEEDED_MAX: u64 = 10_000;
 
 impl Comparison<'_> {
     /// The outcome of the comparison.
@@ -58,29 +54,11 @@ impl Comparison<'_> {
             let budget = first.cell.bug.budget.shown();
             return format!("none of {sizes} found it within {budget}; a larger budget is needed to tell");
         }
-        let needed = match self.needed {
-            Some(needed) if needed <= NEEDED_MAX => {
-                let least = needed.max(CAMPAIGNS_TO_TEST as u64);
-                format!(
-                    "to tell a difference like the one seen, about {} campaigns a side would be needed",
-                    grouped(least)
-                )
-            }
-            Some(needed) => format!(
-                "they look alike: to tell a difference as small as the one seen, about {} campaigns a \
-                 side would be needed",
-                grouped(needed)
-            ),
-            None => "no difference was seen, so that no number of campaigns would show one".to_owned(),
-        };
+        let medians = self.medians();
         if self.corrected.is_none() {
-            let medians = self.medians();
-            return format!(
-                "{sizes} are too few for a test ({medians}); at least {CAMPAIGNS_TO_TEST} a \
-                 side, and {needed}"
-            );
+            return format!("{sizes} are too few for a test ({medians}); it takes {CAMPAIGNS_TO_TEST} a side");
         }
-        format!("{}; {}; {needed}", self.medians(), self.test_words())
+        format!("{medians}; {}; more campaigns may show a difference", self.test_words())
     }
 
     fn medians(&self) -> String {
@@ -88,8 +66,7 @@ impl Comparison<'_> {
         format!("median {} {unit} against {} {unit}", median(self.first), median(self.second))
     }
 
-    /// ` (5.1 times shorter)`: the ratio of the medians. The tables use "times sooner" for the ratio of the
-    /// means.
+    /// ` (5.1 times shorter)`: the ratio of the medians.
     fn times(&self) -> String {
         let horizon = self.first.cell.bug.budget.horizon();
         let one = self.first.median();
@@ -110,10 +87,7 @@ impl Comparison<'_> {
         let corrected =
             self.corrected.map_or_else(String::new, |p| format!(", corrected {}", probability(p)));
         format!(
-            "A12 {:.2} [{:.2}, {:.2}], log-rank p {}{corrected}, {} and {} campaigns",
-            self.effect.value,
-            self.effect.interval.low,
-            self.effect.interval.high,
+            "log-rank p {}{corrected}, {} and {} campaigns",
             probability(self.test.p),
             self.first.times.len(),
             self.second.times.len()
@@ -183,7 +157,7 @@ mod tests {
         let (kind, text) = verdict(&around(8.0), &around(1.0));
         assert_eq!(kind, VerdictKind::Sooner);
         let start = "`frontier` finds it sooner than `random`: median 0.950 s against 7.60 s (8.00 times \
-                     shorter); A12 1.00 [";
+                     shorter); log-rank p ";
         assert!(text.starts_with(start), "{text}");
         let (kind, text) = verdict(&around(1.0), &[None; 20]);
         assert_eq!(kind, VerdictKind::Later);
@@ -195,13 +169,12 @@ mod tests {
         let (kind, text) = verdict(&around(8.0)[..4], &around(7.0)[..4]);
         assert_eq!(kind, VerdictKind::Unknown);
         assert!(
-            text.contains("4 and 4 campaigns are too few for a test")
-                && text.contains("campaigns a side would be needed"),
+            text.contains("4 and 4 campaigns are too few for a test"),
             "{text}"
         );
         let (kind, text) = verdict(&around(8.0), &around(7.0));
         assert_eq!(kind, VerdictKind::Unknown);
-        assert!(text.contains("to tell a difference like the one seen, about"), "{text}");
+        assert!(text.contains("more campaigns may show a difference"), "{text}");
         let (kind, text) = verdict(&[None; 20], &[None; 20]);
         assert_eq!(kind, VerdictKind::Unknown);
         assert!(text.contains("none of 20 and 20 campaigns found it within 20 s; a larger budget"), "{text}");

@@ -1,8 +1,7 @@
 //! The mean time within a horizon.
 
 use super::kaplan_meier::survival;
-use super::normal::Z;
-use super::time::{Interval, Time, real, rows};
+use super::time::{Time, real, rows};
 
 /// A mean time within a horizon.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -11,21 +10,6 @@ pub struct RestrictedMean {
     pub mean: f64,
     /// Its standard error.
     pub standard_error: f64,
-}
-
-impl RestrictedMean {
-    /// The 95 % interval by the normal approximation, clamped at 0.
-    pub fn interval(self) -> Interval {
-        let half = Z * self.standard_error;
-        Interval { low: (self.mean - half).max(0.0), high: self.mean + half }
-    }
-
-    /// This mean divided by `other`, with a 95 % interval by the delta method on the log scale.
-    pub fn ratio(self, other: Self) -> (f64, Interval) {
-        let ratio = self.mean / other.mean;
-        let half = Z * (self.standard_error / self.mean).hypot(other.standard_error / other.mean);
-        (ratio, Interval { low: ratio * (-half).exp(), high: ratio * half.exp() })
-    }
 }
 
 /// The restricted mean time: the area under the survival curve up to `horizon`, with Greenwood's standard
@@ -66,6 +50,5 @@ mod tests {
         let times = [Time::found(1.0), Time::found(2.0), Time::found(6.0)];
         let mean = restricted_mean(&times, 10.0);
         assert!((mean.mean - 3.0).abs() < 1e-12, "{mean:?}");
-        assert!(mean.interval().low < 3.0 && mean.interval().high > 3.0);
     }
 }

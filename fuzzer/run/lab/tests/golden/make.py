@@ -3,8 +3,8 @@
     python3 -m venv venv && venv/bin/pip install scipy lifelines statsmodels
     venv/bin/python fuzzer/run/lab/tests/golden/make.py
 
-writes golden.json beside this file. Where no package has the value (standard error of a restricted mean, Newcombe's
-interval), it is computed here from the published formula with other means than the crate uses.
+writes golden.json beside this file. Where no package has the value (the standard error of a restricted mean),
+it is computed here from the published formula with other means than the crate uses.
 """
 
 import json
@@ -14,9 +14,9 @@ from importlib.metadata import version
 
 import numpy as np
 from lifelines import KaplanMeierFitter
-from lifelines.statistics import logrank_test, sample_size_necessary_under_cph
+from lifelines.statistics import logrank_test
 from lifelines.utils import median_survival_times, qth_survival_time, restricted_mean_survival_time
-from scipy import optimize, special, stats
+from scipy import stats
 from statsmodels.stats.multitest import multipletests
 
 
@@ -66,23 +66,6 @@ def restricted_error(times, horizon):
     return float(np.sqrt(terms.sum()))
 
 
-def newcombe(a, m, n):
-    z = stats.norm.ppf(0.975)
-    half = (m + n) / 2 - 1
-
-    def error(x):
-        return math.sqrt(x * (1 - x) * (1 + half * ((1 - x) / (2 - x) + x / (1 + x))) / (m * n))
-
-    low = 0.0 if a == 0 else optimize.brentq(lambda x: a - x - z * error(x), 0, a, xtol=1e-15)
-    high = 1.0 if a == 1 else optimize.brentq(lambda x: x - a - z * error(x), a, 1, xtol=1e-15)
-    return [low, high]
-
-
-def ranked(times, budget):
-    """Times for a rank test: all censored ones tie beyond everything."""
-    return [t if found else budget * 10 for t, found in times]
-
-
 def rows(golden):
     """As JSON with a line for each entry of a list."""
     parts = []
@@ -124,16 +107,13 @@ def main():
             "restricted_error": restricted_error(times, horizon),
         })
     pairs = []
-    for one, other, budget in [("all-found", "slower", 1e9), ("slower", "censored", None), ("ties", "even", None),
-                               ("small", "censored", None), ("mostly-censored", "staggered", None),
-                               ("all-found", "mostly-censored", 1e9)]:
+    for one, other in [("all-found", "slower"), ("slower", "censored"), ("ties", "even"),
+                       ("small", "censored"), ("mostly-censored", "staggered"),
+                       ("all-found", "mostly-censored")]:
         a, b = groups[one], groups[other]
         test = logrank_test([x for x, _ in a], [x for x, _ in b], [x for _, x in a], [x for _, x in b])
-        far = 1e12
-        u = stats.mannwhitneyu(ranked(b, far), ranked(a, far), method="asymptotic").statistic
-        effect = float(u) / (len(a) * len(b))
         pairs.append({"first": one, "second": other, "statistic": float(test.test_statistic),
-                      "p": float(test.p_value), "a12": effect, "interval": newcombe(effect, len(a), len(b))})
+                      "p": float(test.p_value)})
     values = [0.001, 0.01, 0.04, 0.03, 0.005, 0.9, 0.5, 0.03]
     golden = {
         "made_with": {name: version(name) for name in ("numpy", "scipy", "lifelines", "statsmodels")},
@@ -141,14 +121,9 @@ def main():
                    for k, n in [(0, 10), (1, 10), (5, 10), (10, 10), (7, 20), (19, 20), (3, 1000), (1, 1)]],
         "chi_square": [[x, float(stats.chi2.sf(x, 1))]
                        for x in [0.0, 1e-6, 0.1, 1.0, 3.841458820694124, 7.9, 8.1, 20.0, 60.0, 300.0]],
-        "erfc": [[x, float(special.erfc(x))] for x in [0.0, 0.3, 1.0, 1.999, 2.0, 2.5, 5.0, 20.0]],
         "curves": curves,
         "pairs": pairs,
         "holm": {"values": values, "adjusted": [float(x) for x in multipletests(values, method="holm")[1]]},
-        "power": [[ratio, one, other, level,
-                   sample_size_necessary_under_cph(0.8, 1.0, one, other, ratio, alpha=level)[0]]
-                  for ratio, one, other, level in [(2.0, 1.0, 1.0, 0.05), (1.5, 0.9, 0.7, 0.05), (0.5, 0.3, 0.5, 0.01),
-                                                   (1.1, 1.0, 1.0, 0.05), (10.0, 1.0, 0.2, 0.005)]],
     }
     path = pathlib.Path(__file__).with_name("golden.json")
     path.write_text(rows(golden) + "\n")

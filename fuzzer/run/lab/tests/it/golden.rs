@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use misrule_lab::statistics::{
-    Time, a12, campaigns_needed, holm, log_rank, median, median_interval, restricted_mean, survival, wilson,
+    Time, holm, log_rank, median, median_interval, restricted_mean, survival, wilson,
 };
 use serde_json::Value;
 
@@ -91,10 +91,6 @@ fn comparisons_of_two_groups() {
         let test = log_rank(&first, &second);
         same(&name, test.statistic, &pair["statistic"]);
         same(&name, test.p, &pair["p"]);
-        let effect = a12(&first, &second);
-        same(&name, effect.value, &pair["a12"]);
-        same(&name, effect.interval.low, &pair["interval"][0]);
-        same(&name, effect.interval.high, &pair["interval"][1]);
     }
 }
 
@@ -106,14 +102,5 @@ fn corrections_of_several_tests() {
     assert_eq!(ours.len(), expected.len());
     for (value, expected) in ours.iter().zip(expected) {
         same("holm", *value, expected);
-    }
-}
-
-#[test]
-fn sizes_for_a_chance_to_see() {
-    for row in golden()["power"].as_array().unwrap() {
-        let number = |at: usize| row[at].as_f64().unwrap();
-        let ours = campaigns_needed(number(0), number(1), number(2), number(3));
-        assert_eq!(ours, row[4].as_u64(), "{row}");
     }
 }
