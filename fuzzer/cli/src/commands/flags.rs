@@ -15,18 +15,21 @@ pub(super) const OUTPUT: &str = "Output";
 /// The headings, in the order of the help.
 pub(crate) const HEADINGS: [&str; 6] = [TARGET, BUDGET, SEARCH, SPECIFICATION, WORKERS, OUTPUT];
 
-/// The flags that name a TLA+ specification.
+/// The flags that name a TLA+ specification. They come first under their heading.
 #[derive(Debug, Args)]
 pub(crate) struct SpecFlags {
     /// Check executions against this TLA+ module, which maps steps to your specification; overrides a
     /// schedule's own
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = SPECIFICATION)]
+    #[arg(display_order = 1)]
     spec: Option<String>,
     /// TLC configuration for --spec [default: the module with the ending `.cfg`]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = SPECIFICATION)]
+    #[arg(display_order = 1)]
     spec_config: Option<String>,
     /// Check only --spec: turn off the target's own checkers, model and liveness phase
     #[arg(long, help_heading = SPECIFICATION)]
+    #[arg(display_order = 1)]
     spec_only: bool,
 }
 

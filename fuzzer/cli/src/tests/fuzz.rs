@@ -194,6 +194,6 @@ fn coverage_is_told_over_time() {
 #[test]
 fn the_summary_labels_its_coverage() {
     let out = Sandbox::new().run("fuzz toy --set safe=on --seed 1 --executions 5 --lens happens-before").out;
-    assert!(out.contains("\ncoverage   trace"), "{out}");
+    assert!(out.contains("\ncoverage   happens-before"), "{out}");
     assert!(!out.contains("cells"), "{out}");
 }

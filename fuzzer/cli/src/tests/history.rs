@@ -69,10 +69,7 @@ fn bad_histories_exit_with_65_and_a_position() {
         ("", "x.jsonl:1:1: no operations"),
         ("\u{feff}\r\n# nothing\n", "x.jsonl:1:1: no operations"),
         ("{“process”:0}", "replace the typographic quote “"),
-        (
-            &format!("{ask}\n```"),
-            "x.jsonl:2:1: expected a JSON object: expected value",
-        ),
+        (&format!("{ask}\n```"), "x.jsonl:2:1: expected a JSON object: expected value"),
         (&format!("[\n{ask}"), "x.jsonl:1:1: this bracket is never closed"),
         ("{:type :info, :process :nemesis, :f :kill}", "x.jsonl:1:1: no operations"),
         ("{:type :invoke, :process 0,\n :f :wrote}", "x.jsonl:2:5: expected read, write, found `wrote`"),

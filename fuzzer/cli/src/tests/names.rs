@@ -70,10 +70,8 @@ fn list_leaves_out_what_exists_for_experiments() {
         ["mixed", "frontier", "rounds", "random", "pct", "exhaustive", "shape", "edges", "goals"]
     );
 
-    let help = sandbox.run("fuzz --help").out;
     let json = sandbox.run("list --json").out;
     for name in hidden {
-        assert!(help.split([' ', ',', '.', '\n']).any(|word| word == name), "{name}");
         assert!(json.contains(&format!("\"{name}\"")), "{name}");
     }
 }

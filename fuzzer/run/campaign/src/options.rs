@@ -1,4 +1,5 @@
-//! The options of a campaign, which mirror the flags of `fuzz`.
+//! The options of a campaign. With the feature `clap`, each is also a flag of `fuzz`, and so a key of
+//! `misrule.toml`. A field's comment is then its help.
 
 use misrule_files::counterexample::Counterexample;
 use misrule_files::described::Tie;
@@ -10,128 +11,209 @@ use serde_json::Value;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+#[cfg(feature = "clap")]
+use {
+    clap::ArgGroup,
+    clap::builder::{BoolValueParser, PossibleValuesParser, RangedU64ValueParser, TypedValueParser},
+    misrule_host::numbers,
+};
 
 /// The options of the campaign, in its run directory.
 pub const CAMPAIGN: &str = "campaign.toml";
+
+const FAULTS: &str = "default";
+const STOP_AFTER: usize = 1;
 
 /// The options of a campaign. `None` stands for the default of the target or the strategy;
 /// [`Plan`](crate::Plan) fills those in.
 ///
 /// Workers and other machines get the options that are serialized. The others belong to one process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[cfg_attr(feature = "clap", derive(clap::Args))]
+#[cfg_attr(feature = "clap", command(group(ArgGroup::new("served").args(["web", "metrics"]).multiple(true))))]
+#[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub struct Options {
-    /// The random seed.
-    pub seed: Option<u64>,
-    /// Tasks in a generation.
-    pub shards: u32,
-    /// The search strategy.
+    /// Search strategy; `misrule list` describes the usual ones, and `list --json` all [default: mixed]
+    #[cfg_attr(feature = "clap", arg(long, value_name = "NAME", help_heading = "Search"))]
     pub strategy: Option<String>,
-    /// Lenses and signals, joined by commas.
+    /// Lenses that guide the search, e.g. `pairs,shape`; `none` for none [default: depends on the strategy]
+    #[cfg_attr(feature = "clap", arg(long, value_name = "NAMES", help_heading = "Search"))]
     pub lens: Option<String>,
-    /// Contract words that override those of the target.
+    /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
+    #[cfg_attr(feature = "clap", arg(long, value_name = "WORDS", help_heading = "Target"))]
     pub contract: Option<String>,
-    /// A fault profile: its name, its weights, or its file.
+    /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
+    #[cfg_attr(feature = "clap", arg(long, value_name = "PROFILE", help_heading = "Target"))]
+    #[cfg_attr(feature = "clap", arg(default_value = FAULTS))]
     pub faults: String,
-    /// Settings of the target.
+    /// Setting of the target, e.g. `nodes=5`; can be repeated
+    #[cfg_attr(feature = "clap", arg(long, value_name = "KEY=VALUE", help_heading = "Target"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = numbers::setting))]
     pub set: Vec<(String, String)>,
-    /// What executions draw: `all`, names, or `NAME=A/B`. A plan has only the last form.
-    #[serde(default)]
+    // A plan has only the last form.
+    /// Let each execution draw settings: `all`, names like `nodes,contract`, or values like `nodes=3/5`; can
+    /// be repeated
+    #[cfg_attr(feature = "clap", arg(long, value_name = "WHAT", help_heading = "Target"))]
     pub vary: Vec<String>,
-    /// The longest execution, in steps.
-    pub steps_max: Option<u32>,
-    /// When the implementation is compared with the model.
-    pub conformance: Option<Conformance>,
-    /// When executions end with a liveness phase.
-    pub recovery: RecoveryWhen,
-    /// Whether branches begin from snapshots.
-    #[serde(default)]
-    pub snapshots: SnapshotUse,
-    /// Only these properties or fingerprints end the campaign.
-    pub until: Vec<String>,
-    /// The goal to concentrate on.
-    #[serde(default)]
-    pub goal: Option<String>,
-    /// The stages, if the goal is a scenario. The supervisor looks them up; workers and other machines get
-    /// this copy.
-    #[serde(default)]
-    pub stages: Option<Vec<String>>,
-    /// The path of the counterexample to follow.
-    #[serde(default)]
-    pub follow: Option<String>,
-    /// Its text. The supervisor reads the file; workers and other machines get this copy.
-    #[serde(default)]
-    pub follow_text: Option<Counterexample>,
-    /// The executable or the project directory of the base build.
-    #[serde(default)]
-    pub against: Option<String>,
-    /// Whether failures are minimized.
-    pub minimize: bool,
-    /// Whether failures are saved without a report.
-    #[serde(default)]
-    pub no_explain: bool,
-    /// The TLA+ specification that follows executions.
-    #[serde(default)]
-    pub spec: Given,
-    /// Whether a campaign may pass though it cannot check the liveness in the specification's properties.
-    #[serde(default)]
-    pub skip_liveness: bool,
-    /// The text of the specification. The supervisor reads the files; workers and other machines get this
-    /// copy.
-    #[serde(default)]
-    pub spec_text: Option<Spec>,
-    /// Operators of the specification that guide the search. A plan has them among its lenses.
-    /// With a counterexample to follow, they are what is compared with it instead, and a plan keeps them.
-    #[serde(default)]
-    pub views: Vec<String>,
-
-    /// Stop after this many new failures; 0 for never.
-    pub stop_after: usize,
-    /// Stop after this many executions.
+    /// Random seed: a number or a commit hash [default: random, printed]
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Search", value_parser = numbers::seed))]
+    pub seed: Option<u64>,
+    /// Stop after N executions, e.g. 1000000, 1e6 or 1M
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Budget"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = numbers::some_count))]
     pub executions: Option<u64>,
-    /// Stop after this many steps in total.
+    /// Start no further execution after N steps in total
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Budget"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = numbers::some_count))]
     pub steps: Option<u64>,
-    /// Stop after this much wall time.
+    /// Stop after TIME, e.g. 30s, 5m, 1h30m or 7d
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Budget", value_parser = numbers::some_time))]
     pub time: Option<Duration>,
-    /// Whether a campaign that missed something is inconclusive.
+    /// Longest execution in steps [default: set by the target, mostly 30,000]
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Budget"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = numbers::length))]
+    pub steps_max: Option<u32>,
+    /// Stop after N new failures (0: keep going)
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Budget"))]
+    #[cfg_attr(feature = "clap", arg(default_value_t = STOP_AFTER, value_parser = numbers::amount::<usize>))]
+    pub stop_after: usize,
+    /// Stop only for this property (see `list TARGET`), checker, ID, or the goal of --goal; can be repeated
+    #[cfg_attr(feature = "clap", arg(long, value_name = "NAME", help_heading = "Budget"))]
+    pub until: Vec<String>,
+    /// Concentrate on this goal or scenario, and save a minimized schedule that reaches it. Exits with 2 if
+    /// none does. Without a budget, a scenario runs for a minute, or for ten on processes
+    #[cfg_attr(feature = "clap", arg(long, value_name = "NAME", help_heading = "Search"))]
+    pub goal: Option<String>,
+    /// Steer toward the states of this counterexample, from `model check`, TLC, or in ITF. Exits with 2
+    /// unless its violation is reproduced
+    #[cfg_attr(feature = "clap", arg(long, value_name = "FILE", help_heading = "Search"))]
+    #[cfg_attr(feature = "clap", arg(conflicts_with = "goal"))]
+    pub follow: Option<String>,
+    // A plan has them among its lenses, unless it follows a counterexample.
+    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW,
+    /// and `action` a step's action. With --follow, compare only this variable, operator or field; can be
+    /// repeated
+    #[cfg_attr(feature = "clap", arg(long = "view", value_name = "NAME", help_heading = "Specification"))]
+    pub views: Vec<String>,
+    /// Pass even if a PROPERTY of --spec has a liveness part, which misrule cannot check in an execution
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Specification"))]
+    pub skip_liveness: bool,
+    /// Whether failures are minimized. The flag says the opposite.
+    #[cfg_attr(feature = "clap", arg(long = "no-minimize", help_heading = "Search"))]
+    #[cfg_attr(feature = "clap", arg(help = "Do not minimize failures"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = BoolValueParser::new().map(|is_given| !is_given)))]
+    pub minimize: bool,
+    /// Do not minimize failures, and write no report or page for them
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Search"))]
+    pub no_explain: bool,
+    /// When to compare the implementation with the model and with --spec [default: always; sampled with
+    /// --spec, --until, --goal or --follow]
+    #[cfg_attr(feature = "clap", arg(long, value_name = "WHEN", help_heading = "Specification"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = one_of(&Conformance::ALL), ignore_case = true))]
+    pub conformance: Option<Conformance>,
+    /// When to end an execution with a liveness phase, in which faults stop and the nodes must make progress;
+    /// for servers, `sampled` means `always`
+    #[cfg_attr(feature = "clap", arg(long = "liveness", value_name = "WHEN", help_heading = "Search"))]
+    #[cfg_attr(feature = "clap", arg(default_value = "sampled"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true))]
+    pub recovery: RecoveryWhen,
+    /// Whether the search returns to a state by a snapshot or by a replay; `compare` does both. Results stay
+    /// the same
+    #[cfg_attr(feature = "clap", arg(long, value_name = "USE", help_heading = "Workers"))]
+    #[cfg_attr(feature = "clap", arg(default_value = "on"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = one_of(&SnapshotUse::ALL), ignore_case = true))]
+    pub snapshots: SnapshotUse,
+    /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal, or a fault that you asked for
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Output"))]
     pub strict: bool,
-
-    /// Whether a campaign may pass though it finds known failures.
+    /// Exit with 1 only for new failures, not for those that the corpus records
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Output"))]
     #[serde(skip)]
     pub allow_known: bool,
-    /// How many runs of the campaign remain below `runs/`.
+    /// Exit with 1 only for failures that the base build lacks. BASE is its executable or, for servers and
+    /// Maelstrom programs, its project directory. Implies --allow-known
+    #[cfg_attr(feature = "clap", arg(long, value_name = "BASE", help_heading = "Output"))]
+    pub against: Option<String>,
+    /// At the end, delete all but the newest N runs of this campaign in runs/TARGET. A run keeps its reports
+    /// if no later one has its new failures
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Output"))]
+    #[cfg_attr(feature = "clap", arg(value_parser = RangedU64ValueParser::<usize>::from(1..)))]
     #[serde(skip)]
     pub keep_runs: Option<usize>,
     /// Worker processes and their limits.
+    #[cfg_attr(feature = "clap", command(flatten))]
     #[serde(skip)]
     pub limits: Limits,
-    /// The run directory.
-    #[serde(skip)]
-    pub start: Start,
-    /// The coverage corpus.
+    /// Number of tasks that can run in parallel, which limits the useful workers. Changing it changes the
+    /// results
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Workers"))]
+    #[cfg_attr(feature = "clap", arg(default_value_t = misrule_search::Options::SHARDS))]
+    #[cfg_attr(feature = "clap", arg(value_parser = clap::value_parser!(u32).range(1..=4096)))]
+    pub shards: u32,
+    /// Coverage corpus: start from the schedules in DIR, and add those that reach new coverage. Any build may
+    /// have written them
+    #[cfg_attr(feature = "clap", arg(long, value_name = "DIR", help_heading = "Search"))]
     #[serde(skip)]
     pub corpus: Option<PathBuf>,
-    /// The address of the campaign on a Redis server. It may hold a password.
+    // It may hold a password.
+    /// Join the campaign at a Redis server: `redis://HOST/NAME`
+    #[cfg_attr(feature = "clap", arg(long, value_name = "URL", help_heading = "Workers"))]
     #[serde(skip)]
     pub join: Option<String>,
-    /// Where to serve the live page.
+    /// Serve the campaign's page while it runs; without an address, at a free port of this machine
+    #[cfg_attr(feature = "clap", arg(long, value_name = "ADDRESS", help_heading = "Output"))]
+    #[cfg_attr(feature = "clap", arg(num_args = 0..=1, require_equals = true))]
+    #[cfg_attr(feature = "clap", arg(default_missing_value = "127.0.0.1:0"))]
     #[serde(skip)]
     pub web: Option<String>,
-    /// Where to serve metrics.
+    /// Serve metrics for Prometheus, e.g. at 127.0.0.1:9184
+    #[cfg_attr(feature = "clap", arg(long, value_name = "ADDRESS", help_heading = "Output"))]
     #[serde(skip)]
     pub metrics: Option<String>,
-    /// Whether other machines may read the live page and the metrics.
+    /// Let other machines read what --web and --metrics serve
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Output", requires = "served"))]
     #[serde(skip)]
     pub public: bool,
-    /// Who reads the result.
-    #[serde(skip)]
-    pub audience: Audience,
-    /// Whether to show no progress.
+    /// Show no progress
+    #[cfg_attr(feature = "clap", arg(long, help_heading = "Output"))]
     #[serde(skip)]
     pub quiet: bool,
+
+    /// The TLA+ specification that follows executions.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    pub spec: Given,
+    /// Its text. The supervisor reads the files; workers and other machines get this copy.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    pub spec_text: Option<Spec>,
+    /// Such a copy of the stages, if the goal is a scenario.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    pub stages: Option<Vec<String>>,
+    /// Such a copy of the counterexample to follow.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    pub follow_text: Option<Counterexample>,
+    /// The run directory.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    #[serde(skip)]
+    pub start: Start,
+    /// Who reads the result.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    #[serde(skip)]
+    pub audience: Audience,
     /// The campaign of `misrule.toml` that these options come from.
+    #[cfg_attr(feature = "clap", arg(skip))]
     #[serde(skip)]
     pub named: Option<Named>,
+}
+
+/// Parses one of these words.
+#[cfg(feature = "clap")]
+fn one_of<T: Copy + Default + Send + Sync>(
+    all: &'static [(T, &'static str)],
+) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(all.iter().map(|(_, word)| *word)).map(|given| {
+        all.iter().find(|(_, word)| word.eq_ignore_ascii_case(&given)).map_or_default(|(value, _)| *value)
+    })
 }
 
 /// A campaign of `misrule.toml`.
@@ -145,12 +227,21 @@ pub struct Named {
 
 /// How many workers there are, and what each may use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "clap", derive(clap::Args))]
 pub struct Limits {
-    /// Worker processes; by default one for each core. With 0, everything runs in this process.
+    // `corpus_tests` is a test harness, so it also takes libtest's name for this flag.
+    /// Worker processes; 0 runs everything in this process, for debuggers [default: one for each core]
+    #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Workers"))]
+    #[cfg_attr(feature = "clap", arg(alias = "test-threads", value_parser = numbers::amount::<usize>))]
     pub workers: Option<usize>,
-    /// The memory of a worker, in MiB.
+    /// Memory limit of a worker, e.g. 512M or 4G; a bare number is MiB
+    #[cfg_attr(feature = "clap", arg(long, value_name = "SIZE", help_heading = "Workers"))]
+    #[cfg_attr(feature = "clap", arg(default_value_t = Limits::default().memory))]
+    #[cfg_attr(feature = "clap", arg(value_parser = numbers::memory))]
     pub memory: u64,
-    /// A worker that shows no progress for this long hangs.
+    /// Report a hang if a worker shows no progress for TIME
+    #[cfg_attr(feature = "clap", arg(long, value_name = "TIME", help_heading = "Workers"))]
+    #[cfg_attr(feature = "clap", arg(default_value = "20s", value_parser = numbers::patience))]
     pub hang_after: Duration,
 }
 
@@ -208,7 +299,7 @@ impl Default for Options {
             strategy: None,
             lens: None,
             contract: None,
-            faults: "default".to_owned(),
+            faults: FAULTS.to_owned(),
             set: Vec::new(),
             vary: Vec::new(),
             steps_max: None,
@@ -227,7 +318,7 @@ impl Default for Options {
             spec: Given::default(),
             spec_text: None,
             views: Vec::new(),
-            stop_after: 1,
+            stop_after: STOP_AFTER,
             executions: None,
             steps: None,
             time: None,

@@ -2,8 +2,8 @@
 
 use crate::exit::Error;
 use crate::session::Session;
-pub use crate::text::place;
 use crate::text::decode;
+pub use crate::text::place;
 use misrule_world::text::TEXT_BYTES_MAX;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write};

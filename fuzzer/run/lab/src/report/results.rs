@@ -200,8 +200,7 @@ impl Results<'_> {
     }
 
     fn comparison_table(&self) -> Table {
-        let heads =
-            ["bug", "arm", "campaigns", "median", "against", "p", "p corrected"];
+        let heads = ["bug", "arm", "campaigns", "median", "against", "p", "p corrected"];
         let row = |comparison: &Comparison<'_>| {
             let first = comparison.first;
             let second = comparison.second;

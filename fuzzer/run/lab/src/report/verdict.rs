@@ -56,7 +56,9 @@ impl Comparison<'_> {
         }
         let medians = self.medians();
         if self.corrected.is_none() {
-            return format!("{sizes} are too few for a test ({medians}); it takes {CAMPAIGNS_TO_TEST} a side");
+            return format!(
+                "{sizes} are too few for a test ({medians}); it takes {CAMPAIGNS_TO_TEST} a side"
+            );
         }
         format!("{medians}; {}; more campaigns may show a difference", self.test_words())
     }
@@ -168,10 +170,7 @@ mod tests {
     fn too_little_is_said_to_be_too_little() {
         let (kind, text) = verdict(&around(8.0)[..4], &around(7.0)[..4]);
         assert_eq!(kind, VerdictKind::Unknown);
-        assert!(
-            text.contains("4 and 4 campaigns are too few for a test"),
-            "{text}"
-        );
+        assert!(text.contains("4 and 4 campaigns are too few for a test"), "{text}");
         let (kind, text) = verdict(&around(8.0), &around(7.0));
         assert_eq!(kind, VerdictKind::Unknown);
         assert!(text.contains("more campaigns may show a difference"), "{text}");

@@ -56,8 +56,7 @@ fn follow(trace: &mut Trace, mut reader: impl BufRead, path: &Path) -> Result<Fo
             LINE_MAX => return Err(wrong(1, &format!("the line is longer than {} MiB", LINE_MAX >> 20))),
             _ => {}
         }
-        let text = decode(&bytes)
-            .map_err(|_| wrong(1, "expected UTF-8 text; save the file as UTF-8"))?;
+        let text = decode(&bytes).map_err(|_| wrong(1, "expected UTF-8 text; save the file as UTF-8"))?;
         if text.trim().is_empty() {
             continue;
         }

@@ -5,8 +5,8 @@ mod tests;
 
 use super::csv::{self, Named};
 use crate::experiment::Experiment;
-use ::csv::{Position, ReaderBuilder, StringRecord, Trim};
 use crate::experiment::row::{End, Row};
+use ::csv::{Position, ReaderBuilder, StringRecord, Trim};
 use misrule_host::exit::Error;
 use misrule_host::text::place;
 use serde_json::json;
