@@ -1,5 +1,6 @@
 # On each commit: replay the corpus, and search for a minute for what the change has broken.
-# Every night: search for five hours, from last night's coverage.
+# Every night: search for 30 minutes, from last night's coverage. Raise `--time` and the limits below if you
+# can: a private repository pays for each minute beyond its allowance.
 name: misrule
 on:
   push:
@@ -14,10 +15,10 @@ env:
 jobs:
   commit:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       # @fetch@
       - uses: Swatinem/rust-cache@v2
       # Without a base, as on a new branch, every failure that the corpus lacks fails the job.
@@ -34,7 +35,7 @@ jobs:
           echo "AGAINST=$RUNNER_TEMP/base" >>"$GITHUB_ENV"
       - run: cargo build --release
       # Last night's schedules show which steps the change affects.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: coverage-corpus
           key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
@@ -43,7 +44,7 @@ jobs:
         run: cargo run --release -- regress --junit junit.xml
       - name: Search for a minute
         run: cargo run --release -- fuzz "$TARGET" --vary all --time 60s --seed "$(git rev-parse HEAD)" --corpus coverage-corpus --allow-known ${AGAINST:+"--against=$AGAINST"} --junit fuzz.xml
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: misrule
@@ -53,21 +54,21 @@ jobs:
             runs/
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
-    timeout-minutes: 355
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       # @fetch@
       - uses: Swatinem/rust-cache@v2
       - run: cargo build --release
       # The coverage corpus. It outlives commits: schedules that no longer fit are repaired.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: coverage-corpus
           key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: coverage-corpus-
       # The failures of earlier nights, which date tonight's.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: |
             runs/*/2*/manifest.json
@@ -78,28 +79,28 @@ jobs:
         continue-on-error: true
         timeout-minutes: 10
         run: test ! -d coverage-corpus || cargo run --release -- corpus coverage coverage-corpus
-      - name: Search for five hours
+      - name: Search for 30 minutes
         # Before the job's own limit, so that the corpus is saved in any case.
-        timeout-minutes: 310
-        run: cargo run --release -- fuzz "$TARGET" --vary all --time 5h --stop-after 0 --corpus coverage-corpus --allow-known --keep-runs 7 --junit fuzz.xml
+        timeout-minutes: 40
+        run: cargo run --release -- fuzz "$TARGET" --vary all --time 30m --stop-after 0 --corpus coverage-corpus --allow-known --keep-runs 7 --junit fuzz.xml
       - name: Minimize the coverage corpus, and record tonight's behavior
         if: ${{ !cancelled() }}
         continue-on-error: true
         timeout-minutes: 10
         run: cargo run --release -- corpus minimize coverage-corpus
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: ${{ always() }}
         with:
           path: coverage-corpus
           key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: ${{ always() }}
         with:
           path: |
             runs/*/2*/manifest.json
             runs/*/2*/failures
           key: runs-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: ${{ always() }}
         with:
           name: nightly

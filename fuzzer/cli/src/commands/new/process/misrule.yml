@@ -1,5 +1,6 @@
 # On each commit: replay the corpus, and search for a minute for what the change has broken.
-# Every night: search for five hours, from last night's coverage.
+# Every night: search for 30 minutes, from last night's coverage. Raise `--time` and the limits below if you
+# can: a private repository pays for each minute beyond its allowance.
 name: misrule
 on:
   push:
@@ -12,12 +13,12 @@ permissions:
 jobs:
   commit:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       # To upgrade misrule, change the key and the version below, in both jobs.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         id: installed
         with:
           path: ~/.cargo/bin/misrule
@@ -38,7 +39,7 @@ jobs:
         run: misrule regress --junit junit.xml
       - name: Search for a minute
         run: misrule fuzz @campaign@ --time 60s --seed "$(git rev-parse HEAD)" --allow-known ${AGAINST:+"--against=$AGAINST"} --junit fuzz.xml
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: misrule
@@ -48,52 +49,52 @@ jobs:
             runs/
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
-    timeout-minutes: 355
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       # To upgrade misrule, change the key and the version below, in both jobs.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         id: installed
         with:
           path: ~/.cargo/bin/misrule
           key: misrule-@key@
       # @install@
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: coverage-corpus
           key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: coverage-corpus-
       # The failures of earlier nights, which date tonight's.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: |
             runs/*/2*/manifest.json
             runs/*/2*/failures
           key: runs-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: runs-
-      - name: Search for five hours
+      - name: Search for 30 minutes
         # Before the job's own limit, so that the corpus is saved in any case.
-        timeout-minutes: 310
-        run: misrule fuzz @campaign@ --time 5h --stop-after 0 --corpus coverage-corpus --allow-known --keep-runs 7 --junit fuzz.xml
+        timeout-minutes: 40
+        run: misrule fuzz @campaign@ --time 30m --stop-after 0 --corpus coverage-corpus --allow-known --keep-runs 7 --junit fuzz.xml
       - name: Minimize the coverage corpus
         if: ${{ !cancelled() }}
         continue-on-error: true
         timeout-minutes: 20
         run: misrule corpus minimize coverage-corpus
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: ${{ always() }}
         with:
           path: coverage-corpus
           key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: ${{ always() }}
         with:
           path: |
             runs/*/2*/manifest.json
             runs/*/2*/failures
           key: runs-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: ${{ always() }}
         with:
           name: nightly
