@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the manual's reference of commands and settings from a program that has all targets.
+"""Writes the manual's reference of commands, settings and JSON fields from a program that has all targets.
 
     reference.py PROGRAM            rewrites the pages
     reference.py PROGRAM --check    prints what is out of date, and exits with 1 if anything is
@@ -11,6 +11,7 @@ import json
 import re
 import subprocess
 import sys
+import tempfile
 import textwrap
 from collections import Counter
 from collections.abc import Iterator
@@ -21,20 +22,25 @@ from typing import Any
 PAGES = Path(__file__).resolve().parents[2] / "docs/reference"
 NOTICE = "<!-- .ci/manual/reference.py writes this page. Edit the help texts in the code. -->"
 WIDTH = 100
-# An option or a setting that this many commands or targets have is described once.
+# An option that this many commands have is described once.
 SHARED_BY = 3
 
 COMMANDS = """# Commands
 
 This page has the help of each command. Options that several commands have are described once, under
 [shared options](#shared-options). Every command also takes `-h`, `--help` and `--version`.
-[Stability](stability.md#exit-codes) has the exit codes."""
+[Stability](stability.md#exit-codes) has the exit codes, and [JSON fields](json.md) what `--json` prints."""
 
 SETTINGS = """# Settings
 
-This page lists the settings of each [built-in target](targets.md), with their defaults. Change one
-with `--set`, as in `misrule fuzz raft --set nodes=5`. `misrule list TARGET` also shows a target's
-lenses, properties and planted bugs, and the values that `--vary all` draws."""
+This page lists the settings of servers and of Maelstrom workloads, with their defaults. Change one
+with `--set`, as in `misrule fuzz broadcast --set nodes=5`. `misrule list TARGET` shows the settings of
+any other target, and also its lenses, properties and planted bugs."""
+
+FIELDS = """# JSON fields
+
+With `--json`, each command prints one JSON object. This page describes the fields whose names do not
+explain them. If a command cannot run, the object has its `error` and its exit `code`."""
 
 
 @dataclass(frozen=True)
@@ -182,30 +188,14 @@ def names(words: list[str]) -> str:
     return ", ".join(f"`{word}`" for word in words)
 
 
-def own_settings(target: dict[str, Any], shared: list[str], left_out: list[dict[str, Any]]) -> Iterator[str]:
-    """The settings of a target, of which `shared` has the rows that are described once."""
-    settings = [it for it in target["settings"] if it not in left_out]
-    if others := [it["name"] for it in settings if table([it]) in shared]:
-        yield filled(f"It has the [shared settings](#shared-settings) {names(others)}.")
-    if own := [it for it in settings if table([it]) not in shared]:
-        yield table(own)
-
-
 def setting_sections(program: Path) -> Iterator[str]:
-    targets = json.loads(output(program, "list", "--json"))["targets"]
-    workloads = [target for target in targets if target["processes"] and target["target"] != "server"]
+    targets = [it for it in json.loads(output(program, "list", "--json"))["targets"] if it["processes"]]
+    [server] = [target for target in targets if target["target"] == "server"]
+    yield "## server"
+    yield f"The default contract is `{server['contract']}`."
+    yield table(server["settings"])
+    workloads = [target for target in targets if target is not server]
     common = [it for it in workloads[0]["settings"] if all(it in target["settings"] for target in workloads)]
-    settings = [it for target in targets for it in target["settings"] if it not in common]
-    counts = Counter(table([it]) for it in settings)
-    shared = {table([it]): it for it in settings if counts[table([it])] >= SHARED_BY}
-    yield "## Shared settings"
-    yield "Each target below names those of these settings that it has."
-    yield table(list(shared.values()))
-    for target in targets:
-        if target not in workloads:
-            yield f"## {target['target']}"
-            yield f"The default contract is `{target['contract']}`."
-            yield from own_settings(target, list(shared), [])
     contract = workloads[0]["contract"]
     assert all(target["contract"] == contract for target in workloads), "workloads have one contract"
     yield "## Maelstrom workloads"
@@ -214,10 +204,21 @@ def setting_sections(program: Path) -> Iterator[str]:
         f"Their default contract is `{contract}`, and all have these settings."
     )
     yield table(common)
+    # Workloads with the same further settings share a section.
+    further: dict[str, list[str]] = {}
     for target in workloads:
-        if sections := list(own_settings(target, list(shared), common)):
-            yield f"### {target['target']}"
-            yield from sections
+        if own := [it for it in target["settings"] if it not in common]:
+            further.setdefault(table(own), []).append(target["target"])
+    for settings, sharing in further.items():
+        yield f"### {', '.join(sharing)}"
+        yield settings
+
+
+def json_sections(program: Path) -> list[str]:
+    with tempfile.TemporaryDirectory() as folder:
+        output(program, "generate", "json", folder)
+        text = Path(folder, "json.md").read_text(encoding="utf-8")
+    return [filled(paragraph) for paragraph in text.strip().split("\n\n")]
 
 
 def main() -> None:
@@ -229,6 +230,7 @@ def main() -> None:
     pages = {
         "commands.md": [COMMANDS, NOTICE, *command_sections(program)],
         "settings.md": [SETTINGS, NOTICE, *setting_sections(program)],
+        "json.md": [FIELDS, NOTICE, *json_sections(program)],
     }
     differences: list[str] = []
     for name, sections in pages.items():

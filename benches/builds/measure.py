@@ -30,7 +30,7 @@ ROOT = HERE.parents[1]
 CAMPAIGNS = {
     "canary-passes": "--steps 2e6",
     "kv": "--steps 7e5",
-    "omnipaxos": "--steps 8e5 --contract fifo --set trim=off --recovery never",
+    "omnipaxos": "--steps 8e5 --contract fifo --set trim=off --liveness never",
     "openraft": "--steps 5e4",
     "raft": "--steps 6e5",
     "redb": "--steps 2e4",

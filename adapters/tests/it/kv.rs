@@ -156,7 +156,7 @@ fn the_history_of_a_failure_is_checked_alone() {
 #[ignore = "slow"]
 fn large_blocks_do_not_count_as_unbounded_growth() {
     let line =
-        "fuzz kv --contract block=65536 --recovery always --steps 30000 --seed 1 --workers 0 --no-minimize";
+        "fuzz kv --contract block=65536 --liveness always --steps 30000 --seed 1 --workers 0 --no-minimize";
     let (code, shown) = run(&folder("blocks"), &line.split(' ').collect::<Vec<_>>());
     assert_eq!(code, Some(0), "{:#}", shown["failures"]);
 }

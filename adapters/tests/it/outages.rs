@@ -80,7 +80,7 @@ fn pull_does_not_pass_a_campaign_that_checked_nothing() {
     let folder = Folder::new("unchecked");
     let server = Server::start(&folder);
     // No request is answered in three steps.
-    let line = "fuzz kv --seed 1 --guidance random --executions 50 --steps-max 3 --recovery never \
+    let line = "fuzz kv --seed 1 --strategy random --executions 50 --steps-max 3 --liveness never \
         --workers 1 --join";
     for line in [line, "pull"] {
         let output = folder.run(&format!("{line} {}", server.url("night")));

@@ -225,7 +225,7 @@ fn full_links_are_no_failure_of_a_sound_target() {
             "--contract capacity=1"
         };
         let output = folder.run(&format!(
-            "fuzz {target} {settings} --seed 1 --executions 300 --steps-max 500 --recovery always"
+            "fuzz {target} {settings} --seed 1 --executions 300 --steps-max 500 --liveness always"
         ));
         assert_eq!(output.status.code(), Some(0), "{target}: {}", text(&output.stdout));
     }

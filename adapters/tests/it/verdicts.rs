@@ -116,7 +116,7 @@ fn workers_change_no_verdict() {
             let bug = bug.map_or_default(|(bug, _)| format!("--set bug={bug}"));
             let guidance = ["mixed", "rounds", "frontier"][rng.below(3) as usize];
             let line = format!(
-                "fuzz {} {bug} --seed {all} --guidance {guidance} --faults heavy --executions 60 \
+                "fuzz {} {bug} --seed {all} --strategy {guidance} --faults heavy --executions 60 \
                  --steps-max 250 \
                  --stop-after 0 --no-minimize --json",
                 target.name

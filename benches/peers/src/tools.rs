@@ -90,7 +90,7 @@ fn misrule(bug: &str, seed: u64) -> Command {
 
 fn misrule_with_same_checks(bug: &str, seed: u64) -> Command {
     let mut command = misrule(bug, seed);
-    command.args(["--recovery", "never", "--set", "reads=off", "--set", WITHOUT]);
+    command.args(["--liveness", "never", "--set", "reads=off", "--set", WITHOUT]);
     // The model's verdict would be one more check.
     command.args(["--set", "model=guide"]);
     command

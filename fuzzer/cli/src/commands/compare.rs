@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
                   misrule compare found.schedule --contract fifo\n  \
                   misrule compare FAILURE/trace.jsonl FAILURE/minimized.schedule   # before and after a fix")]
 pub(super) struct Arguments {
-    /// A schedule, a failure's ID or the first digits of its fingerprint, or a `trace.jsonl`
+    /// A schedule, a failure's ID, or a `trace.jsonl`
     a: PathBuf,
     /// What to compare it with [default: A]
     #[arg(required_unless_present_any = ["set", "contract"])]

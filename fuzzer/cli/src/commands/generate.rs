@@ -1,4 +1,4 @@
-//! `generate`: shell completions and man pages.
+//! `generate`: shell completions, man pages, and the page on JSON fields.
 
 use super::help::{self, GROUPS};
 use super::{Cli, word, write_json};
@@ -12,7 +12,7 @@ use serde_json::json;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Writes shell completions or man pages into a directory
+/// Writes shell completions, man pages, or a page on the fields of --json into a directory
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule generate bash ~/.local/share/bash-completion/completions\n  \
                         misrule generate fish ~/.config/fish/completions\n  \
@@ -37,28 +37,26 @@ enum What {
     Powershell,
     Zsh,
     Man,
-}
-
-impl What {
-    /// The shell; none for man pages.
-    fn shell(self) -> Option<Shell> {
-        Some(match self {
-            Self::Bash => Shell::Bash,
-            Self::Elvish => Shell::Elvish,
-            Self::Fish => Shell::Fish,
-            Self::Powershell => Shell::PowerShell,
-            Self::Zsh => Shell::Zsh,
-            Self::Man => return None,
-        })
-    }
+    Json,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let folder = session.at(&arguments.folder);
     let mut command = help::arranged(Cli::command()).display_name(&session.name);
-    let written = std::fs::create_dir_all(&folder).and_then(|()| match arguments.what.shell() {
-        Some(shell) => clap_complete::generate_to(shell, &mut command, &session.name, &folder).map(|_| ()),
-        None => write_man_pages(command, &folder),
+    let written = std::fs::create_dir_all(&folder).and_then(|()| {
+        let shell = match arguments.what {
+            What::Bash => Shell::Bash,
+            What::Elvish => Shell::Elvish,
+            What::Fish => Shell::Fish,
+            What::Powershell => Shell::PowerShell,
+            What::Zsh => Shell::Zsh,
+            What::Man => return write_man_pages(command, &folder),
+            What::Json => {
+                let page = help::json_page(&Cli::command(), &session.name);
+                return std::fs::write(folder.join("json.md"), page);
+            }
+        };
+        clap_complete::generate_to(shell, &mut command, &session.name, &folder).map(drop)
     });
     let shown = arguments.folder.display();
     written.map_err(|error| Error::Write(format!("cannot write to {shown}: {error}")))?;

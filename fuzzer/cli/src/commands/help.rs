@@ -11,7 +11,7 @@ pub(super) struct Group {
     commands: &'static [&'static str],
 }
 
-/// Every command. clap has no headings for commands, so this module lists them.
+/// Every command that is not hidden. clap has no headings for commands, so this module lists them.
 pub(super) const GROUPS: [Group; 7] = [
     Group { heading: "Start", commands: &["new", "list", "check"] },
     Group { heading: "Run campaigns", commands: &["fuzz", "maelstrom", "status", "plot", "pull"] },
@@ -19,7 +19,7 @@ pub(super) const GROUPS: [Group; 7] = [
         heading: "Study a failure",
         commands: &["replay", "show", "compare", "explore", "minimize", "export"],
     },
-    Group { heading: "Keep what you found", commands: &["keep", "regress", "corpus", "migrate"] },
+    Group { heading: "Keep what you found", commands: &["keep", "regress", "corpus"] },
     Group {
         heading: "Check storage, models and histories",
         commands: &["crash-states", "audit", "model", "spec", "history"],
@@ -29,29 +29,33 @@ pub(super) const GROUPS: [Group; 7] = [
 ];
 
 /// The commands that `-h` describes. It only names the others.
-const COMMON: [(&str, &str); 8] = [
+const COMMON: [(&str, &str); 9] = [
     ("new", "Makes a project to start from"),
     ("list", "Lists the targets, or what one of them offers"),
     ("check", "Checks that a target is deterministic"),
     ("fuzz", "Searches schedules for one that breaks the target"),
-    ("replay", "Replays schedules"),
-    ("show", "Shows a schedule step by step, or why a step happened"),
-    ("keep", "Copies a failure into the corpus"),
-    ("regress", "Replays the corpus, and shows what has changed"),
+    ("status", "Shows the progress of a campaign"),
+    ("replay", "Replays a failure or a schedule"),
+    ("keep", "Makes a failure a regression test"),
+    ("regress", "Replays the regression tests, and shows what has changed"),
+    ("experiment", "Compares granularities or strategies"),
 ];
 
-/// The flags that `fuzz -h` shows, by their fields, each with a text that fits its line.
-const COMMON_OF_FUZZ: [(&str, &str); 10] = [
-    ("target", "The target, or a campaign of misrule.toml"),
-    ("contract", "Network and disk guarantees, e.g. `fifo,fsyncgate`"),
-    ("faults", "Faults to inject, e.g. `heavy`"),
-    ("set", "Setting of the target, e.g. `nodes=5`"),
-    ("steps", "Stop after N steps in total, e.g. 1e6 or 1M"),
-    ("time", "Stop after TIME, e.g. 30s, 5m or 1h30m"),
-    ("stop_after", "Stop after N new failures (0: never)"),
-    ("seed", "Random seed [default: random, printed]"),
-    ("out", "New directory for the results"),
-    ("resume", "Resume the campaign in DIR"),
+/// The arguments that `fuzz -h` describes, each with a text that fits its line.
+const COMMON_OF_FUZZ: [(&str, &str); 13] = [
+    ("[TARGET]", "The target, or a campaign of misrule.toml"),
+    ("--contract <WORDS>", "Network and disk guarantees, e.g. `fifo,fsyncgate`"),
+    ("--faults <PROFILE>", "Faults to inject, e.g. `heavy`"),
+    ("--set <KEY=VALUE>", "Setting of the target, e.g. `nodes=5`"),
+    ("--steps <N>", "Stop after N steps in total, e.g. 1e6 or 1M"),
+    ("--time <TIME>", "Stop after TIME, e.g. 30s, 5m or 1h30m"),
+    ("--stop-after <N>", "Stop after N new failures (0: never) [default: 1]"),
+    ("--lens <NAMES>", "What counts as new coverage, e.g. `pairs,shape`"),
+    ("--goal <NAME>", "Concentrate on this goal or scenario"),
+    ("--corpus <DIR>", "Start from this coverage corpus, and add to it"),
+    ("--seed <SEED>", "Random seed [default: random, printed]"),
+    ("--out <DIR>", "New directory for the results"),
+    ("--resume <DIR>", "Resume the campaign in DIR"),
 ];
 
 /// Room for the longest name of a command, in `--help` and in `-h`.
@@ -66,7 +70,8 @@ impl Group {
 
 /// The program with its help arranged. It takes the same command lines.
 pub(super) fn arranged(program: Command) -> Command {
-    let program = program.mut_subcommands(with_flags_in_order).mut_subcommand("fuzz", with_short_help);
+    let program = program.mut_subcommands(with_flags_in_order).mut_subcommands(without_json_fields);
+    let program = program.mut_subcommand("fuzz", with_short_help);
     let all = all_commands(&program);
     program
         .help_template("{about-with-newline}\n{usage-heading} {usage}{after-help}")
@@ -108,6 +113,7 @@ fn all_commands(program: &Command) -> String {
     text.push_str("Options:\n");
     text.push_str("  -h, --help     Print help (see a summary with '-h')\n");
     text.push_str("  -V, --version  Print version\n\n");
+    text.push_str("Each command takes --json; `generate json DIR` writes a page on the fields.\n\n");
     text + exit::HELP
 }
 
@@ -130,8 +136,28 @@ fn with_flags_in_order(mut command: Command) -> Command {
     command.mut_args(positional_first).mut_subcommands(with_flags_in_order)
 }
 
-/// Leaves only the common flags in `fuzz -h`.
+/// Leaves only the first paragraph of the help of `--json`. The others describe fields, and are for
+/// [`json_page`].
+fn without_json_fields(command: Command) -> Command {
+    let shortened = |flag: Arg| if flag.get_id() == "json" { flag.long_help(None) } else { flag };
+    command.mut_args(shortened).mut_subcommands(without_json_fields)
+}
+
+/// The fields that each command prints with `--json`, as Markdown. `program` must not be arranged.
+pub(super) fn json_page(program: &Command, path: &str) -> String {
+    let flag = program.get_arguments().find(|flag| flag.get_id() == "json");
+    let help = flag.and_then(Arg::get_long_help).map_or_default(ToString::to_string);
+    let own = help.split_once("\n\n").map_or_default(|(_, fields)| format!("## {path}\n\n{fields}\n\n"));
+    let below = program.get_subcommands().map(|it| json_page(it, &format!("{path} {}", it.get_name())));
+    below.fold(own, |page, section| page + &section)
+}
+
+/// Lists only the common flags in `fuzz -h`. They fit on one screen only without their headings.
 fn with_short_help(fuzz: Command) -> Command {
+    let mut common = "Common options:\n".to_owned();
+    for (name, line) in COMMON_OF_FUZZ {
+        let _ = writeln!(common, "  {name:<18}  {line}");
+    }
     // clap's built-in --help and --version would come first, under a heading of their own.
     let help = Arg::new("help").short('h').long("help").action(ArgAction::Help);
     let version = Arg::new("version").short('V').long("version").action(ArgAction::Version);
@@ -139,17 +165,12 @@ fn with_short_help(fuzz: Command) -> Command {
         .disable_version_flag(true)
         .arg(help.help("Print help (see a summary with '-h')").help_heading(OUTPUT))
         .arg(version.help("Print version").help_heading(OUTPUT))
-        .mut_args(shortened)
-        .after_help("`--help` has examples and all flags, such as --workers, --corpus and --spec.")
+        .mut_args(only_in_long_help)
+        .after_help(common + "\n`--help` has examples and all flags, such as --workers, --vary and --spec.")
 }
 
-/// The flag with its short text if it is a common one, and else hidden from `-h`.
-fn shortened(flag: Arg) -> Arg {
+fn only_in_long_help(flag: Arg) -> Arg {
     // For a flag that `-h` hides, a man page shows only the long text.
     let long = flag.get_long_help().or(flag.get_help()).cloned().unwrap_or_default();
-    let flag = flag.long_help(long);
-    match COMMON_OF_FUZZ.iter().find(|(id, _)| flag.get_id() == *id) {
-        Some((_, short)) => flag.help(*short),
-        None => flag.hide_short_help(true),
-    }
+    flag.long_help(long).hide_short_help(true)
 }

@@ -11,9 +11,31 @@ use misrule_files::commands::is_table;
 use misrule_host::numbers;
 use misrule_models::presets::FACETS;
 use misrule_search::{COMMON_SIGNALS, SIGNALS, STRATEGIES, StrategyEntry};
-use misrule_world::{Contract, Control, SettingKind, Settings, Target};
+use misrule_world::{Contract, Control, ServerFault, SettingKind, Settings, Target};
 use serde_json::{Value, json};
 use std::fmt::Write;
+
+/// The targets that test misrule itself. Only `--json` lists them.
+const CANARIES: [&str; 2] = ["canary-fails", "canary-passes"];
+
+/// What a coverage point is for each lens that misrule's models and adapters provide.
+const LENSES: [(&str, &str); 15] = [
+    ("predicates", "a node's role, with up to three predicates that hold for it"),
+    ("branches", "the outcome of an action of the model"),
+    ("delivery", "a message's kind, how it relates to its receiver, and what it changed"),
+    ("waiting", "a node's role, with the kinds of messages that wait for it"),
+    ("pairs", "the roles of two nodes, and how their terms and logs relate"),
+    ("durable", "how a node's memory relates to its own disk, and to those of the others"),
+    ("message", "the whole cluster: which nodes run and lead, and their logs"),
+    ("persistence", "as `message`, and also terms, votes and unsynced data"),
+    ("detailed", "as `persistence`, and also roles, timers and queue lengths"),
+    ("state", "all fields of the model, with large numbers reduced to their order"),
+    ("activity", "a kind of packet or log line, a state of `ranks`, or a level of a quantity"),
+    ("functions", "the first call of one of the server's functions"),
+    ("words", "the views of all running nodes, without their numbers"),
+    ("ranks", "the same, with each number's rank among the nodes"),
+    ("lags", "the same, with each number's distance from the highest"),
+];
 
 /// Lists the targets, or one target's contract, settings, lenses, properties and planted bugs
 #[derive(Debug, Args)]
@@ -53,7 +75,7 @@ impl Chosen {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let targets: Vec<&Target> = match &arguments.target {
         Some(name) => vec![session.target(name)?],
-        None => session.targets.iter().collect(),
+        None => session.targets.iter().filter(|it| arguments.json || !CANARIES.contains(&it.name)).collect(),
     };
     let scenarios = |target| goals::scenarios(session, target);
     if arguments.json {
@@ -118,7 +140,8 @@ fn strategies_and_lenses(out: &mut String) {
 fn in_full(target: &Target, chosen: &Chosen, scenarios: &[String], out: &mut String) {
     let _ = writeln!(out, "{} {}\n  {}\n", target.name, target.version, target.description);
     let _ = writeln!(out, "contract (--contract)\n  {}", chosen.contract);
-    for (word, about) in Contract::words() {
+    for (word, about) in Contract::words().filter(|(word, _)| target.is_of_servers() || !is_of_servers(word))
+    {
         let _ = writeln!(out, "    {word:<35}  {about}");
     }
     out.push('\n');
@@ -133,12 +156,15 @@ fn in_full(target: &Target, chosen: &Chosen, scenarios: &[String], out: &mut Str
     if !varied.is_empty() {
         let _ = writeln!(out, "\nsurvives (--vary all)\n  {}", varied.join("\n  "));
     }
-    let _ = writeln!(out, "\nlenses (--lens NAMES)");
+    let _ =
+        writeln!(out, "\nlenses (--lens NAMES); @model reads the model's state, and @impl that of the nodes");
     let defaults = lenses_with(target, &chosen.settings);
     let signals = defaults.iter().map(String::as_str).filter(|name| !target.lenses.contains(name));
     for lens in target.lenses.iter().copied().chain(signals) {
         let mark = if defaults.iter().any(|name| name == lens) { "  (default)" } else { "" };
-        let _ = writeln!(out, "  {lens}{mark}");
+        let mut all = LENSES.iter().chain(&SIGNALS);
+        let about = all.find(|(name, _)| lens.split('@').next() == Some(name)).map_or("", |(_, it)| it);
+        let _ = writeln!(out, "{}", format!("  {:<27}  {about}", format!("{lens}{mark}")).trim_end());
     }
     predicates(target, out);
     properties_by_workload(target, out);
@@ -164,6 +190,12 @@ fn in_full(target: &Target, chosen: &Chosen, scenarios: &[String], out: &mut Str
             writeln!(out, "  {name:<10} {}", if target.controls.contains(&control) { "yes" } else { "no" });
     }
     out.push('\n');
+}
+
+/// Whether a word of contracts, such as `no-pause` or `wipe=N`, is about a fault that only servers have.
+fn is_of_servers(word: &str) -> bool {
+    let fault = word.trim_start_matches("no-").split('=').next();
+    ServerFault::faults().any(|kind| fault == Some(kind.word()))
 }
 
 /// The target's predicates, a line for each class.

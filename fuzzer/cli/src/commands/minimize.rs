@@ -38,7 +38,7 @@ use std::time::Duration;
 #[command(after_help = "Examples:\n  misrule minimize found.schedule\n  \
                   misrule minimize found.schedule --time 1m --out corpus/omnipaxos/trim.schedule")]
 pub(super) struct Arguments {
-    /// The schedule, or a failure's ID or the first digits of its fingerprint
+    /// The schedule, or a failure's ID
     file: PathBuf,
     /// New file for the result [default: FILE with the ending `.minimized.schedule`; for a failure of a run,
     /// its own file]

@@ -67,6 +67,7 @@ enum Command {
     Keep(keep::Arguments),
     Regress(regress::Arguments),
     Corpus(corpus::Arguments),
+    #[command(hide = true)]
     Migrate(migrate::Arguments),
     Minimize(minimize::Arguments),
     Show(show::Arguments),

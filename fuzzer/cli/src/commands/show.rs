@@ -17,12 +17,12 @@ use std::path::PathBuf;
 #[command(after_help = "Examples:\n  misrule show 63b7d7bb\n  \
                   misrule show found.schedule --why 17\n  misrule show found.schedule --full")]
 pub(super) struct Arguments {
-    /// The schedule, or a failure's ID or the first digits of its fingerprint
+    /// The schedule, or a failure's ID
     file: PathBuf,
     /// Show only the steps that directly led to STEP
     #[arg(long, value_name = "STEP", value_parser = numbers::amount::<usize>)]
     why: Option<usize>,
-    /// Print every step in full, with messages and disk operations
+    /// Print every step as its line of the schedule, with messages and disk operations
     #[arg(long)]
     full: bool,
     /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes

@@ -22,6 +22,11 @@ fn program() -> Command {
     program
 }
 
+/// The commands that the help shows.
+fn shown(program: &Command) -> impl Iterator<Item = &str> {
+    program.get_subcommands().filter(|command| !command.is_hide_set()).map(Command::get_name)
+}
+
 fn flags_of_fuzz() -> Vec<Arg> {
     program().find_subcommand("fuzz").unwrap().get_arguments().cloned().collect()
 }
@@ -70,7 +75,7 @@ fn every_command_stands_under_one_heading() {
     let short = help("-h");
     let long = help("--help");
     assert_eq!(help("help"), long);
-    for command in program().get_subcommands().map(Command::get_name) {
+    for command in shown(&program()) {
         assert_eq!(headings_of(&long, command).len(), 1, "put `{command}` into help::GROUPS\n{long}");
         assert!(short.split([' ', ',', '\n']).any(|word| word == command), "{command}\n{short}");
     }
@@ -85,9 +90,30 @@ fn every_flag_of_fuzz_stands_under_one_heading() {
         let found = headings_of(&long, &flag);
         assert!(matches!(found[..], [one] if HEADINGS.contains(&one)), "give {flag} a help_heading\n{long}");
     }
+}
+
+#[test]
+fn the_short_help_of_fuzz_spells_flags_as_they_are_declared() {
     let short = help("fuzz -h");
-    let headings: Vec<&str> = short.lines().filter_map(heading).collect();
-    assert_eq!(headings, ["Target", "Budget", "Search", "Output"], "{short}");
+    let declared: Vec<String> = flags_of_fuzz().iter().map(Arg::to_string).collect();
+    let listed: Vec<&str> =
+        short.lines().filter_map(|line| line.strip_prefix("  ")?.split("  ").next()).collect();
+    assert!(listed.contains(&"--lens <NAMES>"), "{short}");
+    for flag in listed {
+        assert!(declared.iter().any(|known| known == flag), "{flag}");
+    }
+}
+
+#[test]
+fn the_fields_of_json_are_on_their_page_and_not_in_the_help() {
+    let sandbox = Sandbox::new();
+    assert_eq!(sandbox.run("generate json .").code, 0);
+    let page = sandbox.read("json.md");
+    for (command, field) in [("fuzz", "`mutators`"), ("corpus minimize", "`groups`")] {
+        let (_, section) = page.split_once(&format!("## misrule {command}\n\n")).expect("a heading");
+        assert!(section.split("## ").next().unwrap().contains(field), "{page}");
+        assert!(!help(&format!("{command} --help")).contains(field));
+    }
 }
 
 #[test]
@@ -105,7 +131,7 @@ fn man_pages_have_every_command_and_flag_under_headings() {
 
     let page = read("misrule");
     let (_, grouped) = page.split_once(".SS Start").expect("a heading");
-    for command in Cli::command().get_subcommands().map(Command::get_name) {
+    for command in shown(&Cli::command()) {
         assert!(grouped.contains(&format!("misrule-{command}(1)")), "{command}\n{page}");
     }
 

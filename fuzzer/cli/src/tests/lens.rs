@@ -49,6 +49,9 @@ fn a_run_without_lenses_and_a_short_one_say_so() {
     let told = sandbox.run("lens none short");
     assert!(told.out.contains("no lens was on"), "{}", told.out);
     assert_eq!((told.last("lenses"), told.last("unknown")), ("1", "1"), "{}", told.out);
+    for line in ["lens none", "lens short", "lens short --json"] {
+        assert_eq!(sandbox.run(line).code, 2, "{line}");
+    }
 }
 
 #[test]

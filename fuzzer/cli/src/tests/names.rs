@@ -97,3 +97,21 @@ fn output_for_people_has_one_label_for_a_failure_and_spells_options_as_they_are_
     }
     assert!(sandbox.run("--help").out.contains(" 2  inconclusive: "));
 }
+
+#[test]
+fn list_explains_lenses_and_leaves_out_the_faults_of_servers() {
+    let list = Sandbox::new().run("list toy").out;
+    let lens = list.lines().find(|line| line.starts_with("  pairs@impl")).unwrap();
+    assert!(lens.contains("the roles of two nodes"), "{list}");
+    assert!(list.contains("no-crash") && !list.contains("no-pause") && !list.contains("wipe="), "{list}");
+}
+
+#[test]
+fn show_has_the_words_of_a_report_and_in_full_the_lines_of_the_schedule() {
+    let sandbox = Sandbox::new();
+    let path = sandbox.found();
+    for (command, has_words) in [("replay", true), ("show", true), ("show --full", false)] {
+        let out = sandbox.run(&format!("{command} {path}")).out;
+        assert_eq!([" gets ", " deliver "].map(|it| out.contains(it)), [has_words, !has_words], "{out}");
+    }
+}

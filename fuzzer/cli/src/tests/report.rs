@@ -16,3 +16,11 @@ fn the_rates_over_all_bugs_come_last() {
     let first_words: Vec<&str> = result.lines().filter_map(|line| line.split_whitespace().next()).collect();
     assert!(first_words.ends_with(&["bugs", "all", "all", "comparisons=1"]), "{out}");
 }
+
+#[test]
+fn the_run_of_one_campaign_is_sent_to_plot() {
+    let sandbox = Sandbox::new();
+    sandbox.run("fuzz toy --set safe=on --seed 1 --executions 1 --out run");
+    let ran = sandbox.run("report run");
+    assert!(ran.code == 65 && ran.err.contains("use `misrule plot run`"), "{ran:?}");
+}

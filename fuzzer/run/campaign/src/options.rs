@@ -183,15 +183,16 @@ pub struct Options {
     /// The TLA+ specification that follows executions.
     #[cfg_attr(feature = "clap", arg(skip))]
     pub spec: Given,
-    /// Its text. The supervisor reads the files; workers and other machines get this copy.
+    /// The text of the counterexample to follow. The supervisor reads the file; workers and other machines
+    /// get this copy.
+    #[cfg_attr(feature = "clap", arg(skip))]
+    pub follow_text: Option<Counterexample>,
+    /// Such a copy of the specification.
     #[cfg_attr(feature = "clap", arg(skip))]
     pub spec_text: Option<Spec>,
     /// Such a copy of the stages, if the goal is a scenario.
     #[cfg_attr(feature = "clap", arg(skip))]
     pub stages: Option<Vec<String>>,
-    /// Such a copy of the counterexample to follow.
-    #[cfg_attr(feature = "clap", arg(skip))]
-    pub follow_text: Option<Counterexample>,
     /// The run directory.
     #[cfg_attr(feature = "clap", arg(skip))]
     #[serde(skip)]

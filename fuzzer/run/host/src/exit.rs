@@ -12,9 +12,10 @@ pub const OK: u8 = 0;
 /// At least one failure: a checker failed, a model's property does not hold, or a history is not allowed.
 pub const FOUND: u8 = 1;
 /// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness phase
-/// was inconclusive, or campaigns of an experiment were lost.
+/// was inconclusive, a run was too short to judge its lenses, or campaigns of an experiment were lost.
 pub const UNKNOWN: u8 = 2;
-/// A replay diverged: the target is not deterministic, or this version of it behaves differently.
+/// A schedule has drifted or diverged, because the target has changed or is not deterministic; or its
+/// recorded failure is gone.
 pub const DIVERGED: u8 = 3;
 /// Bad command line.
 pub const USAGE: u8 = 64;
@@ -32,9 +33,9 @@ pub const HELP: &str = "\
 Exit codes:
     0  finished, nothing found
     1  at least one failure
-    2  inconclusive: --strict was not satisfied, a model or history was too large to decide, a
-       liveness phase had no verdict, or campaigns of an experiment were lost
-    3  a replay diverged: the target is nondeterministic, or its code has changed
+    2  inconclusive: misrule could not check what you asked for, and says why
+    3  a schedule does not behave as recorded: it has drifted or diverged, because the target has
+       changed or is not deterministic; or, for `regress`, a recorded failure is gone
    64  bad command line
    65  bad input file, with position; a wrong set-up of a server; or a node made a call that is
        not simulated

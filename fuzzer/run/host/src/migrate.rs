@@ -6,7 +6,7 @@ use crate::toml_file;
 use misrule_world::Target;
 use std::borrow::Cow;
 use std::mem;
-use toml::de::{DeTable, DeValue};
+use toml::de::{DeArray, DeTable, DeValue};
 
 /// Each old key, and today's.
 const KEYS: [(&str, &str); 2] = [("guidance", "strategy"), ("recovery", "liveness")];
@@ -58,7 +58,7 @@ pub(crate) fn campaign(session: &Session<'_>, table: &mut DeTable<'_>) {
     match set {
         DeValue::Table(settings) => rename(settings, |name| setting(target, name).map(str::to_owned)),
         DeValue::Array(list) => {
-            let all = mem::take(list).into_iter();
+            let all = mem::replace(list, DeArray::new()).into_iter();
             *list = all.filter_map(|mut value| stays(value.get_mut()).then_some(value)).collect();
         }
         one => {

@@ -227,11 +227,14 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
         section("base", &clean(base), out);
     }
     section("cause", &format!("{}: {}", failure.class, clean(&failure.evidence)), out);
-    let needs =
-        if explanation.needs.is_empty() { "no fault".to_owned() } else { explanation.needs.join(", ") };
+    let needs = match explanation.needs.join(", ") {
+        needs if needs.is_empty() => "no fault".to_owned(),
+        needs if failure.minimal => needs,
+        // Only a schedule that has just been minimized is known to need all of its faults.
+        needs => format!("at most {needs}"),
+    };
     if failure.violates.is_some() {
-        // Only a minimal schedule is known to need all of its faults.
-        section(if failure.minimal { "needs" } else { "with" }, &needs, out);
+        section("needs", &needs, out);
     }
     if !failure.contract.is_empty() {
         section(

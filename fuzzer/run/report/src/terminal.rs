@@ -4,7 +4,7 @@
 use crate::contrast::contrast;
 use crate::events::Events;
 use crate::values::{Field, Step};
-use crate::words::{answers, wrap};
+use crate::words::{answers, event, wrap};
 use std::fmt::Write;
 
 /// Whether to write escape sequences.
@@ -24,6 +24,17 @@ pub enum Detail {
     Short,
     /// Everything, with what each step did.
     Full,
+}
+
+impl Detail {
+    /// The short form has the words of a failure's report. The full form is for those who debug or edit a
+    /// schedule, so it has the schedule's lines.
+    fn choice(self, step: &Step) -> String {
+        match self {
+            Self::Short => format!("{}{}", if step.recovery { "~ " } else { "" }, clean(&event(step))),
+            Self::Full => step.shown_choice(),
+        }
+    }
 }
 
 /// The color of failures and warnings.
@@ -89,7 +100,7 @@ pub fn reasons(lines: &[String]) -> String {
 /// A trace as a table: number, node, choice, and what the step changed.
 pub fn steps(steps: &[Step], violates: Option<usize>, detail: Detail, style: Style) -> String {
     let mut out = String::new();
-    let widest = steps.iter().map(|step| step.shown_choice().chars().count()).max().unwrap_or(0);
+    let widest = steps.iter().map(|step| detail.choice(step).chars().count()).max().unwrap_or(0);
     let largest = steps.last().map_or(0, |step| step.number);
     let table = Table {
         width: widest.min(CHOICE_WIDTH_MAX),
@@ -156,7 +167,7 @@ impl Table {
         let number = format!("{:>width$}", step.number, width = self.number_width);
         let node = step.place();
         let left = format!(" {mark} {}  {node:<3} ", self.style.paint(DIM, &number));
-        let choice = format!("{:<width$}", step.shown_choice(), width = self.width);
+        let choice = format!("{:<width$}", self.detail.choice(step), width = self.width);
         out.push_str(&left);
         out.push_str(&choice);
         let margin = self.number_width + 9;

@@ -33,7 +33,7 @@ use std::sync::mpsc;
                   misrule explore small-raft --set nodes=5 --port 8080\n  \
                   misrule explore --model raft --size 3")]
 pub(super) struct Arguments {
-    /// A target, or a schedule or fingerprint prefix to continue from; with --model, a model [default: the
+    /// A target, or a schedule or a failure's ID to continue from; with --model, a model [default: the
     /// only target]
     #[arg(value_name = "TARGET|FAILURE")]
     start: Option<String>,

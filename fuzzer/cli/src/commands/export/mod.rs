@@ -45,7 +45,7 @@ use std::path::PathBuf;
                   misrule export found.schedule --as test --function my_crate::target >> tests/found.rs"
 )]
 pub(super) struct Arguments {
-    /// The schedule, or a failure's ID or the first digits of its fingerprint
+    /// The schedule, or a failure's ID
     file: PathBuf,
     /// The format
     #[arg(long = "as", value_name = "FORMAT", ignore_case = true)]

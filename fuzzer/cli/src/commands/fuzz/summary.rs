@@ -347,11 +347,9 @@ impl CampaignSummary<'_> {
             let steps = grouped(tally.steps_followed);
             let _ = writeln!(out, "model      followed {share:.2} % of {steps} compared steps{odd}");
         }
-        let named = |pairs: &[(&'static str, u64)]| {
-            pairs.iter().map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
-        };
-        if !tally.deviations.is_empty() {
-            let _ = writeln!(out, "deviations {}", named(&tally.deviations));
+        for (name, count) in &tally.deviations {
+            let steps = counted(*count, "step");
+            let _ = writeln!(out, "deviation  {steps} of a kind that the model leaves out: {name}");
         }
         out.extend(self.0.followed.as_ref().map(Followed::in_words));
         out.push_str(&self.goal_words(program));

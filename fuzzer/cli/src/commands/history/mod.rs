@@ -34,7 +34,7 @@ use warnings::Reading;
                   misrule history run.jsonl --spec kv --sequential --steps 100M --time 5m --json")]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(super) struct Arguments {
-    /// The history: JSON lines, or Jepsen's EDN, JSON or history.txt (see docs/reference/histories.md)
+    /// The history: JSON lines, or Jepsen's EDN, JSON or history.txt (see docs/guides/histories.md)
     file: PathBuf,
     /// The data type: register, cas-register, kv, queue, log, mutex, multi-register, list-append,
     /// rw-register, bank, counter, set or set-full

@@ -61,8 +61,8 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
         short(cells),
         short(last.cells)
     );
-    // Without a sample from the first half, the halves cannot be compared.
-    let found = if middle.is_some() { found } else { String::new() };
+    // The halves of a short campaign predict nothing. Each half needs a sample.
+    let found = if middle.is_some() && last.seconds >= SECONDS_MIN { found } else { String::new() };
     let reason = [share.unwrap_or_default(), found, latest(status), next.to_owned()];
     let reason: Vec<String> = reason.into_iter().filter(|part| !part.is_empty()).collect();
     Advice { is_good, answer: answer.to_owned(), reason: reason.join(" ") }
@@ -160,9 +160,10 @@ mod tests {
     }
 
     #[test]
-    fn halves_are_compared_only_with_a_sample_from_each() {
-        let late = [0.4, 0.7].map(|seconds| Sample { seconds, cells: 29, ..Sample::default() });
-        assert_eq!(first(&Status::default(), &late).1, "Give it ten minutes at least.");
+    fn only_long_halves_with_a_sample_each_are_compared() {
+        let late = [400.0, 700.0].map(|seconds| Sample { seconds, cells: 29, ..Sample::default() });
+        assert_eq!(first(&Status::default(), &late).1, "");
+        assert_eq!(first(&Status::default(), &samples(9, 2, &[])).1, "Give it ten minutes at least.");
     }
 
     #[test]

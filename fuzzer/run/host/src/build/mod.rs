@@ -6,7 +6,7 @@ mod detect;
 mod tests;
 
 use misrule_search::LIBAFL_VERSION;
-use misrule_world::text::newest_format;
+use misrule_world::text::FORMAT;
 use std::path::Path;
 use std::sync::{LazyLock, OnceLock};
 
@@ -69,6 +69,6 @@ pub static LONG: LazyLock<String> = LazyLock::new(|| {
         "{} ({}, libafl {LIBAFL_VERSION}, schedule format {})",
         env!("CARGO_PKG_VERSION"),
         commit(),
-        newest_format()
+        FORMAT
     )
 });

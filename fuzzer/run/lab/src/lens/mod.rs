@@ -7,7 +7,7 @@ mod verdict;
 
 use clap::Args;
 use misrule_files::lenses::{Facet, Record};
-use misrule_host::exit::{Error, OK};
+use misrule_host::exit::{Error, OK, UNKNOWN};
 use misrule_host::session::{Session, write_json};
 use misrule_report::terminal::{clean, grouped, table};
 use repeat::Scenarios;
@@ -22,9 +22,10 @@ const COLUMNS: [(u64, &str); 5] =
 
 /// Explains the columns of the table.
 const LEGEND: &str = "
+part          a lens that counts several kinds of points has a row for each, in the order of its code
 1k, 10k, ...  coverage points at the last sample within that many steps; - if there is none
 points        coverage points at the end
-90 % by       steps until 90 % of the points were reached
+steps to 90%  how long the run took to reach 90% of those points
 growth        how fast coverage grew at the end: 0 is flat, 1 is linear
 once          points that only one execution reached
 median, max   executions that reached a point
@@ -35,6 +36,8 @@ median, max   executions that reached a point
 /// A lens is too fine if it has more than 5,000 coverage points, or if coverage still
 /// grows almost linearly after a million steps. It is too coarse if half of its points were each reached by
 /// half of the measured executions. For servers and Maelstrom programs, 20 measured executions are enough.
+///
+/// Exits with 2 if a run had no lens, or was too short to judge one.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule lens runs/omnipaxos/latest\n  \
                   misrule lens --json runs/first runs/second")]
@@ -81,10 +84,11 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         Ok(RunReport::of(shown.display().to_string(), record, is_slow))
     };
     let runs = arguments.runs.iter().map(read).collect::<Result<Vec<RunReport>, Error>>()?;
+    let code = if runs.iter().any(RunReport::is_inconclusive) { UNKNOWN } else { OK };
     if arguments.json {
         let runs: Vec<Value> = runs.iter().map(RunReport::as_json).collect();
         write_json(session, &json!({ "command": "lens", "runs": runs }))?;
-        return Ok(OK);
+        return Ok(code);
     }
     for report in &runs {
         write!(session.out, "{}", report.in_words())?;
@@ -102,7 +106,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         count("never"),
         count("unknown")
     )?;
-    Ok(OK)
+    Ok(code)
 }
 
 /// The report on one lens of a run.
@@ -135,6 +139,10 @@ impl RunReport {
         };
         let lenses = record.run.lens.iter().enumerate().map(lens).collect();
         Self { shown, record, lenses }
+    }
+
+    fn is_inconclusive(&self) -> bool {
+        self.lenses.is_empty() || self.lenses.iter().any(|lens| lens.assessment.verdict.is_inconclusive())
     }
 
     /// The model's transitions that were never taken. Empty if the model followed no step, since nothing is
@@ -218,12 +226,12 @@ impl RunReport {
         let steps = self.record.run.steps;
         let or_dash = |count: Option<u64>| count.map_or_else(|| "-".to_owned(), grouped);
         let columns: Vec<(u64, &str)> = COLUMNS.into_iter().filter(|(at, _)| *at < steps).collect();
-        let mut rows = vec![vec!["lens".to_owned(), "facet".to_owned()]];
+        let mut rows = vec![vec!["lens".to_owned(), "part".to_owned()]];
         rows[0].extend(columns.iter().map(|(_, name)| (*name).to_owned()));
-        rows[0].extend(["points", "90 % by", "growth", "once", "median", "max"].map(str::to_owned));
+        rows[0].extend(["points", "steps to 90%", "growth", "once", "median", "max"].map(str::to_owned));
         for lens in &self.lenses {
-            for (facet, assessment) in &lens.facets {
-                let mut row = vec![clean(&lens.name), facet.number.to_string()];
+            for (at, (facet, assessment)) in lens.facets.iter().enumerate() {
+                let mut row = vec![clean(&lens.name), format!("{}/{}", at + 1, lens.facets.len())];
                 row.extend(columns.iter().map(|(at, _)| or_dash(assessment.points_at(*at))));
                 row.push(grouped(assessment.points()));
                 row.push(or_dash(assessment.steps_until(90)));
@@ -302,7 +310,7 @@ mod tests {
     fn the_legend_explains_the_columns() {
         let text = RunReport::of("r".to_owned(), Record::parse(FILE).unwrap(), false).in_words();
         let header = text.lines().find(|line| line.starts_with("lens ")).unwrap();
-        for column in ["1k", "points", "90 % by", "growth", "once", "median"] {
+        for column in ["part", "1k", "points", "steps to 90%", "growth", "once", "median"] {
             assert!(header.contains(column), "{column}: {text}");
             assert!(text.lines().any(|line| line.starts_with(column)), "{column}: {text}");
         }

@@ -36,12 +36,13 @@ pub(crate) enum Verdict {
 }
 
 impl Verdict {
+    pub(crate) fn is_inconclusive(self) -> bool {
+        matches!(self, Self::NotEnough | Self::FewExecutions(_))
+    }
+
     /// The word for people.
     pub(crate) fn label(self) -> &'static str {
-        match self {
-            Self::NotEnough | Self::FewExecutions(_) => "inconclusive",
-            _ => self.word(),
-        }
+        if self.is_inconclusive() { "inconclusive" } else { self.word() }
     }
 
     /// The word for programs.

@@ -20,6 +20,7 @@ use crate::page::{Table, VerdictKind, experiment_page};
 use crate::report::results::{Results, with_results};
 use clap::Args;
 use granularity::Commands;
+use misrule_campaign::CAMPAIGN;
 use misrule_host::exit::{Error, OK};
 use misrule_host::files::{quoted, write};
 use misrule_host::session::{Session, word, write_json};
@@ -58,6 +59,12 @@ pub struct Arguments {
     #[arg(long, value_name = "ARM")]
     against: Option<String>,
     /// Print one JSON object
+    ///
+    /// `rates`, `cells` and `comparisons` have the rows of the CSV files with those names. A cell is one bug
+    /// with one arm. A rate's `group` is `all`, `hard`, `easy` or `target`. `rate`, `rate_low` and `rate_high`
+    /// are per CPU second, and `rate_bugs` counts the bugs behind them. The same names with `step_` in front
+    /// are per step. A rate is null for the baseline, and if it is infinite or unknown. `bugs` says whether
+    /// each bug is `hard`. `granularity` is as for `experiment`.
     #[arg(long)]
     json: bool,
 }
@@ -109,6 +116,13 @@ fn read(arguments: &Arguments, session: &mut Session<'_>) -> Result<(Source, Pat
         return Err(Error::Usage(
             "--experiment is for a CSV file; a directory records its experiment".to_owned(),
         ));
+    }
+    if path.join(CAMPAIGN).exists() {
+        let run = quoted(&shown.display().to_string());
+        return Err(Error::Input(format!(
+            "{run} holds one campaign, and `report` compares those of an experiment; use `{} plot {run}`",
+            session.name
+        )));
     }
     Ok((Source::of_directory(&ExperimentDirectory { path, shown: shown.clone() })?, shown.clone()))
 }

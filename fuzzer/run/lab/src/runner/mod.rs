@@ -49,48 +49,35 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// `measure`, `scenarios` and `open-bugs` ask for these scores.
 ///
 /// If the budget cannot tell the arms apart, a warning says so before the first campaign, and names a budget
-/// that can. With `--json`, `budget_warnings` has these warnings.
+/// that can.
 ///
-/// Each campaign appends one row to DIR/results.jsonl.
+/// Each campaign runs in its own process, and appends one row to DIR/results.jsonl. The same command resumes
+/// after Ctrl-C. You can add campaigns, bugs and arms to the file; any other change needs a new directory. At
+/// the end it writes the files of `report`. Exits with 2 if campaigns died; delete their rows to retry.
 ///
-/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. The
-/// pairs of bug and arm take turns. Finished campaigns are not run again, so the same command resumes after
-/// Ctrl-C. You can add campaigns, bugs and arms to the file; any other change needs a new directory. At the
-/// end it writes the files of `report`. Exits with 2 if campaigns were lost.
+/// An experiment file has a `question`, a `seed`, the number of `campaigns` for each bug and arm, a budget
+/// for each campaign, and tables `[[bug]]` and `[[arm]]`. The budget is `cpu-budget` in CPU time, `budget` in
+/// wall time, or `executions`. `against` names the baseline, which is the first arm by default.
 ///
 /// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `liveness`, `vary`, `snapshots`,
 /// `spec`, `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is
-/// skipped if missing. Paths are relative to the file. A bug takes `until` (the failures that count; by
-/// default any), its own `budget` or `executions`, the target's `version`, a `tier`, and `env`, a table of
-/// environment variables. An arm takes `lens` and `view`. Lists of `strategy`, `lens`, `view` or `contract`
-/// make one arm per combination.
+/// skipped if missing. Paths are relative to the file.
 ///
-/// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be
-/// busy. `seconds` are then CPU seconds. Nodes that are programs count too.
+/// An arm takes `strategy`, `lens` and `view`. Lists of these or of `contract` make one arm per combination.
 ///
-/// A bug's `target` may be a campaign of misrule.toml, which supplies `set`, `contract` and `faults`. The
-/// bug's `project` names the directory of another misrule.toml, and its `path` lists directories that come
-/// first in PATH, such as that of a server's release.
+/// A bug takes `target`, `set`, its own budget, the target's `version`, and `env`, a table of environment
+/// variables. Its `target` may be a campaign of misrule.toml, which supplies `set`, `contract` and `faults`.
+/// `project` names the directory of another misrule.toml, and `path` lists directories that come first in
+/// PATH, such as that of a server's release.
 ///
-/// With `message`, a regular expression, a failure counts only if its message matches. After one that does
-/// not, the campaign starts again with another seed, and the cost of all its attempts counts.
-///
-/// In a row, `registration` is the hash of the plan, which covers specifications but only the names of
-/// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died; delete the
-/// row to retry). A censored campaign `overran` if it did not stop in time, or found the bug too late.
-/// `reason` says why. Reports count all but `found` as misses that cost the budget. `seconds`, `cpu_seconds`,
-/// `executions` and `steps` count until the bug or the end; `cpu_seconds` includes startup, and so does
-/// `seconds` under a `cpu-budget`. `steps_execution` is the failure's length, and `others` counts other
-/// failures. `cells` and `coverage` are the coverage at the end and over time, and `steps_returning` the
-/// steps spent returning to states. `core`, `load`, `start` and `command` say where and when it ran, and how
-/// to repeat it, with your program in place of `misrule`. DIR/environment.jsonl records the machine and the
-/// plan's git state.
+/// Any failure counts as a find, unless the bug's `until` names properties, checkers or IDs. With `message`,
+/// a regular expression, the failure's message must match too. After one that does not, the campaign starts
+/// again with another seed, and the cost of all its attempts counts.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule experiment two-phase-commit\n  \
                   misrule experiment raft --set nodes=5 --lens pairs,detailed --time 10m\n  \
                   misrule experiment benches/experiments/strategies.toml --dry-run\n  \
-                  misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
-                  misrule experiment benches/ladder.toml --tier seconds")]
+                  misrule experiment benches/experiments/strategies.toml --out runs/strategies")]
 pub struct Arguments {
     /// A target, a campaign of misrule.toml, or an experiment file; optional if only one target is registered
     #[arg(value_name = "TARGET_OR_FILE")]
@@ -99,7 +86,7 @@ pub struct Arguments {
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Only bugs of this tier
-    #[arg(long, value_name = "TIER", value_parser = TIERS)]
+    #[arg(long, hide = true, value_name = "TIER", value_parser = TIERS)]
     tier: Option<String>,
     /// Campaigns to run in parallel, at most one per core [default: one per core]
     #[arg(long, value_name = "N", value_parser = numbers::amount::<usize>)]
@@ -108,6 +95,20 @@ pub struct Arguments {
     #[arg(long)]
     dry_run: bool,
     /// Print one JSON object
+    ///
+    /// `budget_warnings` says why the budget cannot tell the arms apart. For a target, `granularity` has the
+    /// `verdict`, the `recommended` and the `default` arm, the `next` command, the scores of the `arms`, all
+    /// `tests`, and in `failures` a command for each property that failed first in some campaign.
+    ///
+    /// In a row of results.jsonl, `registration` is the hash of the plan, which covers specifications but
+    /// only the names of programs and fault files. `end` is `found`, `censored` (out of budget) or `lost`
+    /// (died). A censored campaign `overran` if it did not stop in time, or found the bug too late. `reason`
+    /// says why. `seconds`, `cpu_seconds`, `executions` and `steps` count until the bug or the end.
+    /// `cpu_seconds` includes startup, and under a `cpu-budget`, `seconds` are CPU seconds too.
+    /// `steps_execution` is the failure's length, and `others` counts other failures. `cells` and `coverage`
+    /// are the coverage at the end and over time, and `steps_returning` the steps spent returning to states.
+    /// `core`, `load`, `start` and `command` say where and when it ran, and how to repeat it, with your
+    /// program in place of `misrule`. environment.jsonl records the machine and the plan's git state.
     #[arg(long)]
     json: bool,
     /// Show no progress

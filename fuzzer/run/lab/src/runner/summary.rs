@@ -14,9 +14,9 @@ use misrule_report::terminal::{clean, table};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// `3 found, 1 censored, 0 lost`.
+/// `3 found, 1 missed, 0 lost`.
 pub(super) fn counts(count: impl Fn(End) -> usize) -> String {
-    format!("{} found, {} censored, {} lost", count(End::Found), count(End::Censored), count(End::Lost))
+    format!("{} found, {} missed, {} lost", count(End::Found), count(End::Censored), count(End::Lost))
 }
 
 pub(super) fn shown_time(time: Duration) -> String {
@@ -126,12 +126,11 @@ impl Summary<'_> {
         let experiment = &self.file.experiment;
         let record = self.record;
         let commit = record.file_commit.as_deref().map_or_else(String::new, |commit| format!(" ({commit})"));
-        writeln!(session.out, "question      {}", experiment.question)?;
-        writeln!(session.out, "file          {}, {}{commit}", self.file.name, record.file_state)?;
-        writeln!(session.out, "registration  {}", record.registration)?;
+        writeln!(session.out, "question  {}", experiment.question)?;
+        writeln!(session.out, "file      {}, {}{commit}", self.file.name, record.file_state)?;
         let pinned = if record.pinned { "each bound to a core" } else { "not bound to cores" };
-        writeln!(session.out, "workers       {}, {pinned}\n", record.workers)?;
-        let mut rows = vec![["bug", "arm", "tier", "budget", "campaigns"].map(str::to_owned).to_vec()];
+        writeln!(session.out, "workers   {}, {pinned}\n", record.workers)?;
+        let mut rows = vec![["bug", "arm", "budget", "campaigns"].map(str::to_owned).to_vec()];
         for cell in self.cells {
             let bug = cell.cell.bug;
             let arm = &cell.cell.arm.name;
@@ -141,8 +140,7 @@ impl Summary<'_> {
                 experiment.campaigns,
                 counts(|end| end.count(self.rows_of(cell)))
             );
-            let tier = bug.tier.clone().unwrap_or_else(|| "-".to_owned());
-            rows.push(vec![clean(&bug.name), clean(arm), tier, bug.budget.shown(), done]);
+            rows.push(vec![clean(&bug.name), clean(arm), bug.budget.shown(), done]);
         }
         write!(session.out, "{}", table(&rows, rows[0].len()))?;
         let milestones = experiment.bugs.iter().flat_map(Bug::milestones);

@@ -104,7 +104,8 @@ fn coverage(status: &Status) -> String {
     let recent = &status.recent;
     if status.cells == 0 {
         none(status)
-    } else if recent.cells > 0 {
+    } else if (1..status.cells).contains(&recent.cells) {
+        // In the first minute all points are recent, which says nothing about growth.
         let minute = recent.seconds >= 59.0;
         let span = if minute { "minute".to_owned() } else { duration(recent.seconds) };
         format!("{all}, {} new in the last {span}", short(recent.cells))

@@ -67,7 +67,7 @@ fn huge() -> Status {
         steps: u64::MAX,
         executions: u64::MAX,
         cells: u64::MAX,
-        recent: Recent { seconds: 1.0, executions: u64::MAX, steps: u64::MAX, cells: u64::MAX },
+        recent: Recent { seconds: 1.0, executions: u64::MAX, steps: u64::MAX, cells: u64::MAX - 1 },
         failures: vec![minimizing; 1_000],
         workers: vec![WorkerStatus { rate: f64::MAX, restarts: u32::MAX, ..WorkerStatus::default() }; 10_000],
         warnings: vec![long; 3],
@@ -138,6 +138,13 @@ warnings   3, the last: long\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\
     }
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/guides/long-campaigns.md");
     assert!(std::fs::read_to_string(page).unwrap().contains(&block(&failing(), 80, false).join("\n")));
+}
+
+#[test]
+fn the_first_points_do_not_count_as_growth() {
+    let recent = Recent { seconds: 3.0, cells: 541, ..Recent::default() };
+    let status = Status { cells: 541, seconds_since_new: 2.0, recent, ..Status::default() };
+    assert_eq!(block(&status, 80, false)[2], "coverage   541 points, none new for 2 s");
 }
 
 #[test]
