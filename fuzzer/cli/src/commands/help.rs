@@ -89,7 +89,7 @@ fn common_commands() -> String {
     for Group { heading, commands } in &GROUPS {
         let _ = writeln!(text, "{heading}: {}", commands.join(", "));
     }
-    text + "\n`--help` describes all commands and exit codes; `COMMAND -h` shows its flags."
+    text + "`--help` describes all commands and exit codes; `COMMAND -h` shows its flags."
 }
 
 /// What `--help` says below the usage.

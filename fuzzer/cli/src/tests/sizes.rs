@@ -177,7 +177,7 @@ fn limits_fit_a_large_cluster() {
     sandbox.ring("chatty", 64, REPLAY, 0, "recovery=progressed");
     let relay = sandbox.ring("relay", 64, REPLAY, 0, "recovery=progressed");
     assert!(relay.last("rounds").parse::<u32>().unwrap() > 500, "{relay:?}");
-    sandbox.ring("halts", 64, "replay x.schedule", 0, "restart");
+    sandbox.ring("halts", 64, "replay x.schedule", 0, "~ starts again");
     sandbox.recover(63);
     sandbox.ring("", 64, REPLAY, 65, "all nodes beyond the 32nd or none");
 }

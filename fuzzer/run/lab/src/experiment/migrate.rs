@@ -40,3 +40,23 @@ pub(crate) fn values(session: &Session<'_>, experiment: &mut Experiment) {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::experiment::file::File;
+    use misrule_host::session::Session;
+    use std::io;
+
+    #[test]
+    fn an_old_file_gives_a_command_line_of_today() {
+        let text = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '1s'\n\
+                    [[bug]]\ntarget = 't'\nset = { rules = 4, nodes = 3 }\ncontract = 'clock=drift-10'\n\
+                    recovery = 'never'\n[[arm]]\nguidance = 'rounds'";
+        let mut experiment = File::read("x.toml", text.to_owned()).unwrap().experiment;
+        super::values(&Session::silent(&[], &mut io::sink(), &mut io::sink()), &mut experiment);
+        assert_eq!(
+            experiment.cells()[0].search_words().join(" "),
+            "fuzz t --strategy rounds --contract clock=within-10% --liveness never --set nodes=3"
+        );
+    }
+}
