@@ -43,6 +43,9 @@ pub fn decode(bytes: &[u8]) -> Result<String, NotText> {
 
 /// A hint for a line that does not parse because a word processor, chat program or web page has altered it.
 pub fn pasted(line: &str) -> Option<String> {
+    if line.starts_with("```") {
+        return Some("delete this Markdown fence".to_owned());
+    }
     line.chars().find_map(|c| match c {
         '“' | '”' | '„' | '‘' | '’' | '«' | '»' => {
             Some(format!("replace the typographic quote {c} with \""))

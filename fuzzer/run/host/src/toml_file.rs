@@ -114,6 +114,7 @@ mod tests {
             ("steps = 1,000,000 # many", "x.toml:1:", "put the value in quotes"),
             ("quiet = True", "x.toml:1:9: ", "in lower case"),
             ("out = \"D:\\Users\"", "x.toml:1:", "single quotes"),
+            ("```toml\na = 1\n```", "x.toml:1:", "delete this Markdown fence"),
             ("a = 1\na = 2", "x.toml:2:1: ", "duplicate key"),
             ("a-b = 1\nA_B = 2", "x.toml:2:1: ", "`A_B` is the same as `a-b`"),
         ] {
