@@ -349,8 +349,8 @@ mod tests {
     use crate::experiment::Budget;
 
     const GOOD: &str = "question = \"is it sooner?\"\nseed = 1\ncampaigns = 20\nbudget = \"20s\"\n\n\
-        [[bug]]\ntarget = \"toy\"\nset = { bug = \"stale\", nodes = 3 }\n\n[[arm]]\nguidance = \"random\"\n\n\
-        [[arm]]\nguidance = \"frontier\"\nlens = [\"pairs\", \"waiting\"]\n";
+        [[bug]]\ntarget = \"toy\"\nset = { bug = \"stale\", nodes = 3 }\n\n[[arm]]\nstrategy = \"random\"\n\n\
+        [[arm]]\nstrategy = \"frontier\"\nlens = [\"pairs\", \"waiting\"]\n";
 
     fn problem(text: &str) -> String {
         match File::read("x.toml", text.to_owned()) {
@@ -408,7 +408,7 @@ mod tests {
                 "[]",
                 "x.toml:15:8: `lens` is an empty list: give at least one value",
             ),
-            ("guidance = \"random\"\n", "", "x.toml:10:1: `strategy` is missing"),
+            ("strategy = \"random\"\n", "", "x.toml:10:1: `strategy` is missing"),
             ("seed = 1", "seed = \"x\"", "x.toml:2:8: `seed`: `x` is not a seed"),
             (
                 "seed = 1",
@@ -416,8 +416,8 @@ mod tests {
                 "x.toml:3:11: `against`: no arm `rondom`; known: random, frontier",
             ),
             (
-                "guidance = \"frontier\"\nlens = [\"pairs\", \"waiting\"]",
-                "guidance = \"random\"",
+                "strategy = \"frontier\"\nlens = [\"pairs\", \"waiting\"]",
+                "strategy = \"random\"",
                 "x.toml:13:1: two arms are called `random`",
             ),
             ("set = ", "message = '('\nset = ", "x.toml:8:11: `message` is not a regular expression"),

@@ -61,10 +61,10 @@ pub struct Arguments {
     /// Print one JSON object
     ///
     /// `rates`, `cells` and `comparisons` have the rows of the CSV files with those names. A cell is one bug
-    /// with one arm. A rate's `group` is `all`, `hard`, `easy` or `target`. `rate`, `rate_low` and `rate_high`
-    /// are per CPU second, and `rate_bugs` counts the bugs behind them. The same names with `step_` in front
-    /// are per step. A rate is null for the baseline, and if it is infinite or unknown. `bugs` says whether
-    /// each bug is `hard`. `granularity` is as for `experiment`.
+    /// with one arm. A rate's `group` is `all`, `hard`, `easy` or `target`. `rate`, `rate_low` and
+    /// `rate_high` are per CPU second, and `rate_bugs` counts the bugs behind them. The same names with
+    /// `step_` in front are per step. A rate is null for the baseline, and if it is infinite or unknown.
+    /// `bugs` says whether each bug is `hard`. `granularity` is as for `experiment`.
     #[arg(long)]
     json: bool,
 }
@@ -271,7 +271,7 @@ mod tests {
     use misrule_world::Rng;
 
     const ASKED: &str = "question = \"?\"\nseed = 1\ncampaigns = 12\nbudget = \"20s\"\n\
-        [[bug]]\ntarget = \"t\"\n[[arm]]\nguidance = [\"random\", \"frontier\"]\n";
+        [[bug]]\ntarget = \"t\"\n[[arm]]\nstrategy = [\"random\", \"frontier\"]\n";
 
     /// A directory's files, a line each: what was asked, and a row for each campaign.
     fn folder() -> Vec<String> {

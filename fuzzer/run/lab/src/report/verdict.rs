@@ -129,7 +129,7 @@ mod tests {
 
     const FILE: &str = "question = \"q\"\nseed = 1\ncampaigns = 20\nbudget = \"20s\"\n[[bug]]\n\
                         target = \"b\"\n\
-                        [[arm]]\nguidance = \"random\"\n[[arm]]\nguidance = \"frontier\"\n";
+                        [[arm]]\nstrategy = \"random\"\n[[arm]]\nstrategy = \"frontier\"\n";
 
     /// Campaigns of both arms: `None` is censored.
     fn verdict(random: &[Option<f64>], frontier: &[Option<f64>]) -> (VerdictKind, String) {

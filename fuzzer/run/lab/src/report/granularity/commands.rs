@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn only_the_named_campaign_replaces_the_settings_that_it_has() {
-        let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '1s'\narm = [{ guidance = 'rounds' }]\n\
+        let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '1s'\narm = [{ strategy = 'rounds' }]\n\
                     bug = [{ name = 'twin', target = 't', from-campaign = 'mine', \
                     set = { a = '1', b = '2' } }]";
         let experiment = File::read("x.toml", plan.to_owned()).unwrap().experiment;

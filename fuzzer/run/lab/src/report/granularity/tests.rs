@@ -13,8 +13,8 @@ use std::collections::BTreeSet;
 
 const PLAN: &str = "question = 'q'\nseed = 1\ncampaigns = 10\nbudget = '1s'\n\
     bug = [{ target = 't', measure = ['a', 'b', 'c'] }]\n\
-    arm = [{ name = 'u', guidance = 'rounds' }, { name = 'a', guidance = 'frontier', lens = 'a' },\n\
-    { name = 'b', guidance = 'frontier', lens = 'b' }]";
+    arm = [{ name = 'u', strategy = 'rounds' }, { name = 'a', strategy = 'frontier', lens = 'a' },\n\
+    { name = 'b', strategy = 'frontier', lens = 'b' }]";
 
 /// Draws campaigns of the arms `u`, `a` and `b`. Each has a percentage that fails, and a number of states.
 fn draw(seed: u64, arms: [(u32, u32); 3]) -> Vec<Row> {

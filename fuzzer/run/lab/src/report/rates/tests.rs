@@ -4,7 +4,7 @@ use crate::experiment::row::tests::row;
 use crate::experiment::row::{End, Row};
 use crate::report::figures::cells;
 
-const PLAN: &str = "question = 'q'\nseed = 1\ncampaigns = 2\n[[arm]]\nguidance = ['old', 'new']\n\
+const PLAN: &str = "question = 'q'\nseed = 1\ncampaigns = 2\n[[arm]]\nstrategy = ['old', 'new']\n\
     [[bug]]\ntarget = 'a'\n[[bug]]\ntarget = 'b'\n";
 
 /// The lines of the table, and then the notices.

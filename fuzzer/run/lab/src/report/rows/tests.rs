@@ -8,7 +8,7 @@ const ROWS: &str = "bug,arm,campaign,end,seconds,executions,steps\nt,a,1,found,0
 
 fn experiment() -> Experiment {
     let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '9s'\n[[bug]]\ntarget = 't'\n[[arm]]\n\
-                guidance = 'a'";
+                strategy = 'a'";
     File::read("x", plan.to_owned()).unwrap().experiment
 }
 
