@@ -100,7 +100,6 @@ impl CampaignSummary<'_> {
         object["requests"] = self.requests();
         object["corpus"] = self.corpus().into();
         object["varied"] = varied::as_json(&plan.search.varied, summary);
-        object["granularity"] = misrule_campaign::lenses::as_json(summary);
         self.add_time(&mut object);
         object
     }
@@ -333,7 +332,6 @@ impl CampaignSummary<'_> {
                 counted(summary.kept as u64, "schedule")
             );
         }
-        out.push_str(&misrule_campaign::lenses::in_words(summary));
         out.push_str(&misrule_campaign::vary::covered(&self.0.plan.search.varied, summary));
         out.extend(self.function_words());
         out.extend(self.corpus_words());
@@ -349,11 +347,9 @@ impl CampaignSummary<'_> {
             let steps = grouped(tally.steps_followed);
             let _ = writeln!(out, "model      followed {share:.2} % of {steps} compared steps{odd}");
         }
-        let named = |pairs: &[(&'static str, u64)]| {
-            pairs.iter().map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
-        };
-        if !tally.deviations.is_empty() {
-            let _ = writeln!(out, "deviations {}", named(&tally.deviations));
+        for (name, count) in &tally.deviations {
+            let steps = counted(*count, "step");
+            let _ = writeln!(out, "deviation  {steps} of a kind that the model leaves out: {name}");
         }
         out.extend(self.0.followed.as_ref().map(Followed::in_words));
         out.push_str(&self.goal_words(program));

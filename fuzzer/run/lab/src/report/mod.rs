@@ -6,7 +6,6 @@ mod effort;
 mod figures;
 mod granularity;
 mod least;
-mod overall;
 mod rates;
 mod results;
 mod rows;
@@ -21,6 +20,7 @@ use crate::page::{Table, VerdictKind, experiment_page};
 use crate::report::results::{Results, with_results};
 use clap::Args;
 use granularity::Commands;
+use misrule_campaign::CAMPAIGN;
 use misrule_host::exit::{Error, OK};
 use misrule_host::files::{quoted, write};
 use misrule_host::session::{Session, word, write_json};
@@ -36,7 +36,7 @@ use std::path::{Path, PathBuf};
 /// A bug is hard if all arms together spend more than a tenth of its budget per find. A campaign that overran
 /// or was lost is a miss that cost its budget.
 ///
-/// For each bug and arm there is a verdict, or the number of campaigns that a verdict would need.
+/// For each bug, a log-rank test says whether an arm finds it sooner or later than the baseline.
 ///
 /// report.html is self-contained. rates.csv, cells.csv and comparisons.csv have its figures. rows.csv has one
 /// line per campaign: commit a copy of it, and report on that later. For the report of a single campaign, see
@@ -59,6 +59,12 @@ pub struct Arguments {
     #[arg(long, value_name = "ARM")]
     against: Option<String>,
     /// Print one JSON object
+    ///
+    /// `rates`, `cells` and `comparisons` have the rows of the CSV files with those names. A cell is one bug
+    /// with one arm. A rate's `group` is `all`, `hard`, `easy` or `target`. `rate`, `rate_low` and
+    /// `rate_high` are per CPU second, and `rate_bugs` counts the bugs behind them. The same names with
+    /// `step_` in front are per step. A rate is null for the baseline, and if it is infinite or unknown.
+    /// `bugs` says whether each bug is `hard`. `granularity` is as for `experiment`.
     #[arg(long)]
     json: bool,
 }
@@ -110,6 +116,13 @@ fn read(arguments: &Arguments, session: &mut Session<'_>) -> Result<(Source, Pat
         return Err(Error::Usage(
             "--experiment is for a CSV file; a directory records its experiment".to_owned(),
         ));
+    }
+    if path.join(CAMPAIGN).exists() {
+        let run = quoted(&shown.display().to_string());
+        return Err(Error::Input(format!(
+            "{run} holds one campaign, and `report` compares those of an experiment; use `{} plot {run}`",
+            session.name
+        )));
     }
     Ok((Source::of_directory(&ExperimentDirectory { path, shown: shown.clone() })?, shown.clone()))
 }
@@ -188,14 +201,12 @@ fn write_files(results: &Results<'_>, out: &Path, command: &str, commands: &Comm
 }
 
 fn as_json(results: &Results<'_>, page: &str) -> Value {
-    let overall: Vec<csv::Named> = results.overall.iter().map(overall::Overall::named).collect();
     let mut object = json!({
         "command": "report",
         "question": results.experiment.question,
         "registration": results.source.registration,
         "against": results.experiment.against,
         "against_is_registered": results.registered_against().is_none(),
-        "overall": csv::objects(&overall),
         "bugs": csv::objects(&results.rates.named_bugs()),
         "overran": overruns(results.rows),
         "lost": End::Lost.count(results.rows),
@@ -212,9 +223,6 @@ fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Res
     writeln!(session.out, "{}\n", clean(&results.experiment.question))?;
     for verdict in results.comparisons.iter().map(line) {
         writeln!(session.out, "{verdict}")?;
-    }
-    for overall in &results.overall {
-        writeln!(session.out, "{:<18}  {}", "all bugs", clean(&overall.sentence()))?;
     }
     write_table(results.rates.difficulty_table(), session)?;
     write_table(results.rates.subgroup_table(), session)?;
@@ -263,7 +271,7 @@ mod tests {
     use misrule_world::Rng;
 
     const ASKED: &str = "question = \"?\"\nseed = 1\ncampaigns = 12\nbudget = \"20s\"\n\
-        [[bug]]\ntarget = \"t\"\n[[arm]]\nguidance = [\"random\", \"frontier\"]\n";
+        [[bug]]\ntarget = \"t\"\n[[arm]]\nstrategy = [\"random\", \"frontier\"]\n";
 
     /// A directory's files, a line each: what was asked, and a row for each campaign.
     fn folder() -> Vec<String> {

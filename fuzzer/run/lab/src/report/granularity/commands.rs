@@ -3,7 +3,6 @@
 use crate::experiment::{Bug, Cell};
 use misrule_host::files::quoted;
 use misrule_host::project::{self, NamedTarget};
-use misrule_host::renamed::STRATEGY;
 use misrule_host::session::Session;
 use misrule_search::STRATEGIES;
 
@@ -41,7 +40,7 @@ impl Commands {
     /// `implied` is the strategy that needs no flag.
     fn line(&self, cell: Cell<'_>, implied: &str) -> String {
         let mut words = cell.search_words();
-        let flag = words.iter().position(|word| *word == cell.flag(STRATEGY));
+        let flag = words.iter().position(|word| word == "--strategy");
         if let Some(at) = flag.filter(|_| cell.arm.guidance == implied) {
             words.drain(at..at + 2);
         }
@@ -73,7 +72,7 @@ mod tests {
 
     #[test]
     fn only_the_named_campaign_replaces_the_settings_that_it_has() {
-        let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '1s'\narm = [{ guidance = 'rounds' }]\n\
+        let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '1s'\narm = [{ strategy = 'rounds' }]\n\
                     bug = [{ name = 'twin', target = 't', from-campaign = 'mine', \
                     set = { a = '1', b = '2' } }]";
         let experiment = File::read("x.toml", plan.to_owned()).unwrap().experiment;
