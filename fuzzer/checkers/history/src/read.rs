@@ -144,11 +144,6 @@ pub(crate) fn short(text: &str) -> String {
     }
 }
 
-/// The lines without byte order marks. Concatenated files have one at each seam.
-fn lines(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().map(|line| line.trim_start_matches('\u{feff}'))
-}
-
 /// Reads a history. Skips blank lines, and lines that begin with `#` or `//`.
 ///
 /// # Errors
@@ -165,7 +160,7 @@ pub fn read(text: &str) -> Result<History, ReadError> {
 /// [`read`] without its limit.
 pub(crate) fn of_any_size(text: &str) -> Result<History, ReadError> {
     let mut history = History::new();
-    for (at, text) in lines(text).enumerate() {
+    for (at, text) in text.lines().enumerate() {
         let content = text.trim();
         if !(content.is_empty() || content.starts_with('#') || content.starts_with("//")) {
             history.skip_to(at as u64 + 1);
@@ -225,7 +220,7 @@ fn event(history: &mut History, line: &Line<'_>) -> Result<(), ReadError> {
 /// errors that a specification finds later ([`Misfit`](crate::Misfit)).
 pub fn column(text: &str, line: u64, field: &str) -> usize {
     let number = usize::try_from(line).unwrap_or(usize::MAX);
-    let text = lines(text).nth(number.saturating_sub(1));
+    let text = text.lines().nth(number.saturating_sub(1));
     let line = text.and_then(|text| Line::read(number, text).ok());
     line.and_then(|line| line.find(field).map(|raw| line.column(raw))).unwrap_or(1)
 }

@@ -29,7 +29,7 @@ enum Token {
 /// Skips white space, commas and comments.
 pub(super) fn blank(mut rest: &str) -> &str {
     loop {
-        rest = rest.trim_start_matches(|c: char| c.is_whitespace() || c == ',' || c == '\u{feff}');
+        rest = rest.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
         if !rest.starts_with(';') {
             return rest;
         }

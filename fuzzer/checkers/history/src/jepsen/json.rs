@@ -53,14 +53,14 @@ pub(super) fn value(text: &str, collections: Collections) -> Result<Value, Probl
 
 /// Whether the `value` of a line has an object, which misrule's own format refuses.
 pub(super) fn has_object(line: &str) -> bool {
-    let Ok(Fields(fields)) = serde_json::from_str(line.trim_start_matches('\u{feff}')) else { return false };
+    let Ok(Fields(fields)) = serde_json::from_str(line) else { return false };
     fields.iter().any(|(name, value)| name == "value" && value.get().contains('{'))
 }
 
 /// Whether a line that misrule's own format refuses comes from another tool. A misspelled field must stay an
 /// error: without its `value` or `key`, the event would mean something else.
 pub(super) fn is_foreign(line: &str) -> bool {
-    let line = line.trim_start_matches('\u{feff}').trim();
+    let line = line.trim();
     let Ok(Fields(fields)) = serde_json::from_str(line.trim_end_matches(',')) else { return line == "{" };
     let has = |wanted: &str| fields.iter().any(|(name, _)| name == wanted);
     let is_extra = |name: &str| {

@@ -246,7 +246,7 @@ fn offset(text: &str, part: &str) -> usize {
 fn position(text: &str, part: &str) -> (usize, usize) {
     let before = &text[..offset(text, part)];
     let line = before.rsplit('\n').next().unwrap_or_default();
-    (Lines::new(text).number(part) as usize, line.trim_start_matches('\u{feff}').chars().count() + 1)
+    (Lines::new(text).number(part) as usize, line.chars().count() + 1)
 }
 
 /// Counts lines, forward only.

@@ -28,7 +28,7 @@ fn a_process_that_goes_on_after_an_unknown_outcome_reads_back() {
 
 #[test]
 fn lines_are_the_numbers_of_events() {
-    let text = "\u{feff}{\"process\":7,\"type\":\"invoke\",\"f\":\"get\",\"key\":\"\u{e9}\"}\r\n\r\n \
+    let text = "{\"process\":7,\"type\":\"invoke\",\"f\":\"get\",\"key\":\"\u{e9}\"}\r\n\r\n \
                 {\"process\":7,\"type\":\"ok\",\"f\":\"get\",\"value\":[true,\"x\\n\",null]}";
     let history = read(text).unwrap();
     let operation = &history.operations()[0];

@@ -44,7 +44,7 @@ fn every_format_gives_the_same_operations() {
         (JSON, Format::Json),
         (&lines, Format::Json),
     ] {
-        for text in [text.to_owned(), format!("\u{feff}# a title\r\n{}", text.replace('\n', "\r\n"))] {
+        for text in [text.to_owned(), format!("# a title\r\n{}", text.replace('\n', "\r\n"))] {
             let recorded = Recorded::read(&text, None).unwrap_or_else(|error| panic!("{error}\n{text}"));
             let operations = recorded.history.operations();
             let shown: Vec<String> = operations.iter().map(ToString::to_string).collect();
