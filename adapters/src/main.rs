@@ -10,9 +10,10 @@ pub(crate) fn targets() -> Vec<misrule::Target> {
     targets.push(misrule_raft::raft());
     #[cfg(feature = "openraft")]
     targets.push(misrule_openraft::openraft());
-    targets.extend(misrule_process::targets());
+    targets.extend(misrule_maelstrom::targets());
     targets.push(misrule_redb::redb());
-    targets.extend(misrule_process::server());
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(misrule_portable)))]
+    targets.push(misrule_server::server());
     targets.push(misrule_small_raft::small_raft());
     #[cfg(feature = "tokio")]
     targets.push(misrule_tokio_kv::tokio_kv());

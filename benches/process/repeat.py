@@ -34,7 +34,7 @@ LANGUAGES = {
 
 
 def trace_hash(misrule: Path, directory: str, node: str, seed: int) -> str:
-    header = ["misrule schedule 2", "target unique-ids 0.2.0", f"set node={node}", "set rules=3", "contract reorder,no-crash,capacity=1000"]
+    header = ["misrule schedule 7", "target unique-ids 0.2.0", f"set node={node}", "contract reorder,no-crash,capacity=1000"]
     Path(directory, "random.schedule").write_text("\n".join([*header, f"seed {seed}", "", f"tail seed={seed} steps={STEPS} faults=default", ""]))
     ran = subprocess.run([misrule, "replay", "random.schedule", "--json"], cwd=directory, capture_output=True, text=True, check=False)
     if ran.returncode != 0:

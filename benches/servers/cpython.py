@@ -45,10 +45,9 @@ def natively(module: str, directory: Path) -> list[str]:
 def simulated(misrule: Path, module: str, tests: list[str], directory: Path) -> dict[str, str]:
     """Runs tests as an operator's command, until one ends the replay or hangs."""
     lines = [
-        "misrule schedule 2",
+        "misrule schedule 7",
         "target server 0.1.0",
         "set nodes=1",
-        "set rules=5",
         "set node=redis-server --hz 1",
         "set client=resp:6379",
         'set requests={"get":{"send":"GET {key}"},"put":{"send":"SET {key} {value}"}}',

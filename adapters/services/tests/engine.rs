@@ -8,7 +8,7 @@ fn crash_states(contract: &str) -> (Option<i32>, String) {
     let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("crash-states");
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
-    let header = format!("misrule schedule 5\ntarget fjall 0.0.0\nset tokio-rules=4\ncontract {contract}\n");
+    let header = format!("misrule schedule 7\ntarget fjall 0.0.0\ncontract {contract}\n");
     let steps = "seed 1\nexpect pass\nrequest 1 Insert 0 7 client=1\nrequest 1 Persist client=1\n";
     fs::write(folder.join("a.schedule"), header + steps).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_fjall"));

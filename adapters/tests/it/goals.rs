@@ -35,7 +35,8 @@ fn a_sometimes_property_of_the_model_is_a_goal() {
 #[ignore = "slow"]
 fn a_process_declares_the_names_that_goal_and_until_accept() {
     let folder = Folder::new("goal-process");
-    let node = concat!("node=python3 ", env!("CARGO_MANIFEST_DIR"), "/../fuzzer/process/tests/goals.py");
+    let node =
+        concat!("node=python3 ", env!("CARGO_MANIFEST_DIR"), "/../fuzzer/attach/maelstrom/tests/goals.py");
     for (option, known) in [("--goal imposible", "impossible"), ("--until few-echos", "few-echoes")] {
         let output =
             folder.command(&format!("fuzz echo --set nodes=1 {option} --set")).arg(node).output().unwrap();

@@ -123,7 +123,7 @@ request 2 get k0 client=1
 
 #[test]
 #[ignore = "slow"]
-fn an_old_schedule_replays_by_its_own_rules() {
+fn a_schedule_of_the_first_version_keeps_its_failure() {
     let folder = Folder::new("command-old");
     let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
     write("store.py", include_str!("../../../fuzzer/cli/src/commands/new/process/store.py"));
@@ -139,7 +139,7 @@ fn an_old_schedule_replays_by_its_own_rules() {
     assert!(folder.run("migrate first.schedule").status.success());
     let migrated = fs::read_to_string(folder.path().join("first.schedule")).unwrap();
     assert!(
-        migrated.contains("lin-kv 0.2.0\n") && migrated.contains("set time=simulated\nset rules=1\ncontract"),
+        migrated.contains("lin-kv 0.2.0\n") && migrated.contains("set time=simulated\ncontract"),
         "{migrated}"
     );
 }

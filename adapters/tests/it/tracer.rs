@@ -73,10 +73,8 @@ fn nightly_handlers_do_not_race_if_requests_do_not_overlap() {
 #[ignore = "slow"]
 fn without_overlap_a_lost_request_times_out_and_final_reads_wait_their_turn() {
     let folder = Folder::new("serial");
-    let header = format!(
-        "misrule schedule 2\ntarget g-set 0.2.0\nset nodes=2\nset rules=3\nset {}\n",
-        node("one-at-a-time.py")
-    );
+    let header =
+        format!("misrule schedule 7\ntarget g-set 0.2.0\nset nodes=2\nset {}\n", node("one-at-a-time.py"));
     let lost = "cut 1->2\nrequest 1 add 1 client=1\nrequest 1 add 2 client=2";
     let slow = "request 1 add 1 client=1\nrecover 1,2";
     for (steps, overlap, verdict) in [(lost, "off", "fail"), (slow, "off", "pass"), (slow, "on", "fail")] {
@@ -156,7 +154,7 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
 fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for() {
     let folder = Folder::new("paced");
     let mut lines = vec![format!(
-        "misrule schedule 2\ntarget echo 0.2.0\nset delay=10\nset nodes=2\nset rules=3\nset {}\n\
+        "misrule schedule 7\ntarget echo 0.2.0\nset delay=10\nset nodes=2\nset {}\n\
          contract reorder\nseed 1\n",
         node("ticks-tell-requests.py")
     )];
@@ -213,7 +211,7 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
         assert_eq!(output.matches("a node called `connect`").count(), 2, "{output}");
     }
     let schedule = format!(
-        "misrule schedule 2\ntarget unique-ids 0.2.0\nset {}\nset rules=3\ncontract reorder\nseed 1\n\n\
+        "misrule schedule 7\ntarget unique-ids 0.2.0\nset {}\ncontract reorder\nseed 1\n\n\
          request 1 generate client=1\n",
         node("habits.py connects")
     );
@@ -224,18 +222,13 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
 
 #[test]
 #[ignore = "slow"]
-fn each_client_counts_its_requests_unless_the_schedule_is_old() {
+fn each_client_counts_its_requests() {
     let folder = Folder::new("numbers");
-    let verdict = |rules: &str| {
-        let header = format!(
-            "misrule schedule 2\ntarget echo 0.2.0\nset {}\n{rules}",
-            node("knows-requests-by-msg-id.py")
-        );
-        let steps = "contract reorder\nseed 1\n\nrequest 1 echo 1 client=1\nrequest 1 echo 2 client=2\n";
-        fs::write(folder.path().join("two.schedule"), header + steps).unwrap();
-        json(&folder.run("replay two.schedule --json"))["verdict"].clone()
-    };
-    assert_eq!([verdict("set rules=3\n"), verdict("")], ["fail", "pass"]);
+    let header =
+        format!("misrule schedule 7\ntarget echo 0.2.0\nset {}\n", node("knows-requests-by-msg-id.py"));
+    let steps = "contract reorder\nseed 1\n\nrequest 1 echo 1 client=1\nrequest 1 echo 2 client=2\n";
+    fs::write(folder.path().join("two.schedule"), header + steps).unwrap();
+    assert_eq!(json(&folder.run("replay two.schedule --json"))["verdict"], "fail");
 }
 
 #[test]
@@ -264,7 +257,7 @@ fn standard_error_is_a_pipe() {
 fn the_report_of_a_lost_update_has_both_writes() {
     let folder = Folder::new("lost");
     let header =
-        format!("misrule schedule 2\ntarget g-counter 0.2.0\nset nodes=2\nset {}\n", node("lost-update.py"));
+        format!("misrule schedule 7\ntarget g-counter 0.2.0\nset nodes=2\nset {}\n", node("lost-update.py"));
     let steps =
         "contract reorder\nseed 1\n\nrequest 1 add 3 client=1\nrequest 2 add 1 client=2\nrecover 1,2\n";
     fs::write(folder.path().join("adds.schedule"), header + steps).unwrap();

@@ -8,14 +8,13 @@ import sys
 STORE = pathlib.Path(__file__).resolve().parents[1] / "servers" / "store.py"
 REQUESTS = {"get": {"send": "GET /{key}"}, "put": {"send": "PUT /{key}/{value}"}}
 OPERATORS = {"chatter": "sh -c 'seq 450; echo \"</script><img src=x>\"'"}
-SCHEDULE = f"""misrule schedule 6
+SCHEDULE = f"""misrule schedule 7
 target server 0.1.0
 set client=http:80
 set node={sys.executable} -S {STORE} lazy
 set nodes=2
 set operators={json.dumps(OPERATORS)}
 set requests={json.dumps(REQUESTS)}
-set rules=4
 contract tcp,ordered
 seed 1
 

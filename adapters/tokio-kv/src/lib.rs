@@ -7,7 +7,7 @@ use misrule_tokio::{fs, net, select, spawn};
 mod service;
 
 use misrule_tokio::{Answer, Service};
-use misrule_world::{TOKIO_RULES, Target};
+use misrule_world::Target;
 use service::{Bug, Config, ask, serve};
 use std::io::{Error, ErrorKind};
 use std::path::Path;
@@ -45,13 +45,10 @@ pub fn tokio_kv() -> Target {
             _ => Bug::None,
         };
         let (me, nodes) = (node.number(), node.names());
-        let has_directories = node.setting(TOKIO_RULES) != "1";
         async move {
-            if has_directories {
-                // Create the data directory, as an installer would.
-                fs::create_dir_all("data").await?;
-                sync_folder(".".as_ref()).await?;
-            }
+            // Create the data directory, as an installer would.
+            fs::create_dir_all("data").await?;
+            sync_folder(".".as_ref()).await?;
             serve(Config { me, nodes, listen: "0.0.0.0".into(), folder: "data".into(), bug }).await
         }
     })

@@ -6,7 +6,7 @@ use misrule_engine::{Budget, check, replay};
 use misrule_search::{Campaign, Options, Outcome, RecoveryWhen};
 use misrule_testing::campaign;
 use misrule_tokio_kv::{BUGS, tokio_kv};
-use misrule_world::{ChoiceKind, FaultProfile, Schedule, TOKIO_RULES, Tail, Watch};
+use misrule_world::{ChoiceKind, FaultProfile, Schedule, Tail, Watch};
 
 fn run(bug: &str, contract: &str, steps: u64, recovery: RecoveryWhen) -> Outcome {
     let target = tokio_kv();
@@ -64,21 +64,6 @@ fn nightly_two_executions_are_equal() {
     let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
     let checked = check(one.as_mut(), other.as_mut(), 1, 50, 300, FaultProfile::Heavy);
     assert!(checked.is_ok(), "{checked:?}");
-}
-
-/// The hashes were recorded before `misrule-kernel` existed.
-#[test]
-fn the_first_rules_give_the_traces_of_earlier_releases() {
-    for (seed, hash) in
-        [(2, "c5c0d220d490dba9"), (3, "59d9cac1081d3620"), (6, "400ee039e41ebd7f"), (7, "2a1482f68318cb72")]
-    {
-        let contract = if seed % 2 == 0 { "explicit-sync" } else { "posix-min" };
-        let mut run = misrule_testing::open(&tokio_kv(), &[(TOKIO_RULES, "1")], contract, &[]);
-        let tail = Some(Tail { seed, steps: 400, faults: FaultProfile::Heavy });
-        let schedule = Schedule { choices: Vec::new(), tail };
-        let replayed = replay(run.as_mut(), seed, &schedule, Watch::default(), false, &mut |_, _| {});
-        assert_eq!(replayed.trace_hash, hash, "seed {seed}");
-    }
 }
 
 #[test]

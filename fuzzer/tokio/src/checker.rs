@@ -32,11 +32,6 @@ pub(crate) struct ServiceChecker {
 impl ServiceChecker {
     pub(crate) fn new(cluster: &Cluster) -> Self {
         let clients = cluster.parts.clients.as_ref();
-        let usual = if cluster.rules.allows_background_writes {
-            u64::MAX
-        } else {
-            Recovery::default().disk_bytes_max
-        };
         Self {
             clients: clients
                 .filter(|clients| clients.are_keyed)
@@ -45,14 +40,14 @@ impl ServiceChecker {
                 may_stay_down: cluster.parts.may_stay_down,
                 needed: cluster.hosts.nodes as u32,
                 operation: clients.map(|clients| clients.probe),
-                disk_bytes_max: cluster.parts.disk_growth_max.unwrap_or(usual),
+                disk_bytes_max: cluster.parts.disk_growth_max.unwrap_or(u64::MAX),
                 timers: vec![1],
                 rounds_max: 4_000,
                 steps_max: 200_000,
                 ..Recovery::default()
             },
             final_read: clients
-                .filter(|clients| clients.are_keyed && cluster.rules.reads_all_keys)
+                .filter(|clients| clients.are_keyed)
                 .and_then(|_| {
                     cluster.vocabulary.operations.iter().position(|operation| operation.name == "get")
                 })

@@ -70,13 +70,12 @@ pub(crate) fn runtime(running: &Running, seed: u32) -> std::io::Result<Runtime> 
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    let shuffles_tasks = running.machine.with(|state| state.rules().shuffles_tasks);
-    if shuffles_tasks && runtime::is_controlled() {
+    if runtime::is_controlled() {
         // This makes tokio call `on_poll` between any two tasks.
         builder.event_interval(1);
         running.process().turns.are_skipped = true;
     }
-    Runtime::new(builder, (shuffles_tasks || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
+    Runtime::new(builder, mix(seed.into()))
 }
 
 /// Makes the threads of a runtime repeat with the schedule.

@@ -11,8 +11,8 @@ use crate::system::{Cluster, REPORTED};
 use misrule_history::specifications::Named;
 use misrule_kernel::files::Shared;
 use misrule_world::{
-    Answer, CORE_NODES_MAX, Checker, Control, NodeId, Setting, Setup, SetupError, TOKIO_RULES, Target,
-    TargetBuilder, outside,
+    Answer, CORE_NODES_MAX, Capabilities, Checker, Control, NodeId, Setup, SetupError, Target, TargetBuilder,
+    outside,
 };
 use serde::de::DeserializeOwned;
 use std::any::Any;
@@ -325,7 +325,7 @@ impl Service {
 fn described(target: Target, is_guided: bool, is_keyed: bool) -> Target {
     let mut target = target
         .contract("tcp")
-        .setting(Setting::integer(TOKIO_RULES, 1, 4, 4, "1 to 3 replay the schedules of earlier releases"))
+        .with_capabilities(Capabilities { has_machine: true, ..Capabilities::IN_PROCESS })
         .lenses(if is_guided { &[REPORTED] } else { &[] })
         .controls(&[Control::Disk, Control::Draws]);
     // Without a list of its own, a target is guided by all its lenses.

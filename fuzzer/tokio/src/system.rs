@@ -13,11 +13,11 @@ use misrule_interpose::kernel::points::{self, Unpreempted};
 use misrule_interpose::runtime::{Globals, Runtime, reset_counters};
 use misrule_kernel::files::Shared;
 use misrule_kernel::net::{Body, KINDS, Packet};
-use misrule_kernel::{Disorder, Rules, State};
+use misrule_kernel::{Disorder, State};
 use misrule_protocols::Labels;
 use misrule_world::{
-    BootError, Context, DrawName, ExtraCounts, Hosts, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES,
-    Vocabulary, caught_panic, first_caught_panic, has_caught_panic, log,
+    BootError, Context, DrawName, ExtraCounts, Hosts, Input, NodeId, Recovery, Settings, Setup, Vocabulary,
+    caught_panic, first_caught_panic, has_caught_panic, log,
 };
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -39,6 +39,10 @@ const DISORDER: u8 = 1;
 /// equally fast there.
 const TICK: Duration = Duration::from_millis(10);
 
+/// How often the jump of an idle clock doubles, from one second. An `interval` fires once for each tick that
+/// it has missed, so the clock jumps about a minute at most.
+const IDLE_DOUBLINGS: u32 = 6;
+
 /// The lens over what services report.
 pub(crate) const REPORTED: &str = "reported@impl";
 
@@ -51,7 +55,6 @@ pub(crate) struct Cluster {
     preempt: Option<u8>,
     settings: Arc<Settings>,
     shared: Arc<Shared>,
-    pub(crate) rules: Rules,
     /// The position of the lens over the nodes' reported values, if it is used.
     pub(crate) lens: Option<u8>,
     /// Whether the liveness phase checks eventual properties. It then counts each tick as the same time.
@@ -108,16 +111,8 @@ impl Cluster {
         if let Some(clients) = &parts.clients {
             clients.describe(&mut vocabulary);
         }
-        let mut rules = match setup.settings.integer(TOKIO_RULES) {
-            1 => Rules::V1,
-            2 => Rules::V2,
-            3 => Rules::V3,
-            _ => Rules::V4,
-        };
-        rules.crashes_fail_calls &= !parts.hides_crashes;
         let hosts = host::describe(&parts.hosts, &mut vocabulary);
-        let can_preempt = rules.preempts_threads && points::is_instrumented();
-        let preempt = can_preempt.then_some(vocabulary.draws.len() as u8);
+        let preempt = points::is_instrumented().then_some(vocabulary.draws.len() as u8);
         vocabulary.draws.extend(preempt.map(|_| DrawName::PREEMPT));
         Self {
             hosts,
@@ -126,7 +121,6 @@ impl Cluster {
             parts,
             settings: Arc::new(setup.settings.clone()),
             shared,
-            rules,
             lens: setup.lenses.iter().position(|lens| lens == REPORTED).map(|lens| lens as u8),
             has_even_ticks: Cell::default(),
             execution: RefCell::default(),
@@ -144,7 +138,8 @@ impl Cluster {
     }
 
     /// When a node starts, resets the connections on which other nodes are still sending to its previous
-    /// incarnation.
+    /// incarnation. An idle connection with keepalives is reset at once too, since a liveness phase does not
+    /// last for the two hours that its next keepalive may take.
     fn reset_stale_connections(&self, cx: &mut Context<Packet>) {
         for node in 0..cx.nodes() {
             let Some(running) = self.running(node) else { continue };
@@ -173,7 +168,7 @@ impl Cluster {
         }
         let waits =
             if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") };
-        match running.process().client_error.as_ref().filter(|_| self.rules.reports_client_errors) {
+        match &running.process().client_error {
             Some(error) => format!("{waits}; its last client got: {error}"),
             None => waits,
         }
@@ -198,9 +193,7 @@ impl Cluster {
         running.machine.plan_preemptions(self.preempt.and_then(|name| cx.fixed_draw(name)));
         self.arm_faults(running, cx);
         running.enter(|| {
-            if self.rules.seeds_own_runtimes {
-                reset_counters();
-            }
+            reset_counters();
             match &server.runtime {
                 Some(runtime) => clock::run(running, runtime, run, || act(running)),
                 // The service has ended. Its machine still refuses connections.
@@ -229,7 +222,7 @@ impl Cluster {
         if let Some(trouble) = running.machine.with(State::take_shortage) {
             misrule_world::machine::fails(trouble);
         }
-        let caught = if self.rules.judges_first_panic { first_caught_panic() } else { caught_panic() };
+        let caught = first_caught_panic();
         let panic = running.machine.with(State::take_panic).or(caught);
         let has_returned = running.process().ended.is_some();
         let ends = panic.is_some() || has_returned;
@@ -297,7 +290,7 @@ impl Cluster {
 
     /// Names the request or reply in a packet, while a trace is recorded.
     fn labelled(&self, mut packet: Packet) -> Packet {
-        if log::wanted() && self.rules.labels_packets {
+        if log::wanted() {
             let mut labels = self.labels.borrow_mut();
             match &packet.body {
                 Body::Connect => labels.forget(packet.from, packet.to),
@@ -359,9 +352,9 @@ impl Cluster {
         }
         let seed = cx.draw(SEED);
         let shared = Arc::clone(&self.shared);
-        let rules = self.rules;
+        let hides_crashes = self.parts.hides_crashes;
         let disk = cx.disk();
-        let setup = misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now };
+        let setup = misrule_kernel::Setup { me: number, nodes, hides_crashes, disk, shared, seed, now };
         let running = Running::new(setup, self.execution.borrow().clone(), clock::on_poll);
         for (node, host) in (self.parts.nodes..).zip(&self.parts.hosts) {
             running.machine.with(|state| state.add_host_name(host.name, node));
@@ -369,9 +362,7 @@ impl Cluster {
         let host = number.checked_sub(self.parts.nodes).map(|at| &self.parts.hosts[usize::from(at)]);
         running.process().reported.extend(host.map(|host| ("host", host.name.to_owned())));
         // Tokio reads the clock when it makes a runtime.
-        if self.rules.sets_clock_at_boot {
-            misrule_world::set_time(now);
-        }
+        misrule_world::set_time(now);
         let runtime = running.enter(|| clock::runtime(&running, seed));
         let runtime = runtime.map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
         let mut server =
@@ -396,8 +387,7 @@ impl Cluster {
 
     /// Whether the service has given up after a disk fault, and a supervisor would now start it again.
     fn awaits_restart(&self, server: &Server) -> bool {
-        self.rules.restarts_after_disk_faults
-            && self.recovers.get().is_some()
+        self.recovers.get().is_some()
             && server.runtime.is_none()
             && server.running.machine.with(|state| state.has_disk_failed())
     }
@@ -421,11 +411,8 @@ impl Cluster {
             }
             Input::Timer(_) => {
                 cx.set_timer(CLOCK);
-                if self.rules.crashes_break_connections {
-                    let is_cut_off = |node| self.rules.partitions_break_connections && cx.is_cut_off(node);
-                    let is_silent = |node| self.is_gone(node) || is_cut_off(node);
-                    server.running.machine.with(|state| state.set_silent_peers(is_silent));
-                }
+                let is_silent = |node| self.is_gone(node) || cx.is_cut_off(node);
+                server.running.machine.with(|state| state.set_silent_peers(is_silent));
                 let run = if self.recovers.get().is_some() && self.has_even_ticks.get() {
                     // The phase adds up to a millisecond to each tick, and a node must not get less time.
                     Run::For(TICK + Duration::from_millis(1))
@@ -441,10 +428,7 @@ impl Cluster {
                 };
                 self.step(server, run, cx, |_| {});
                 let has_run = server.running.process().park.has_run;
-                // An `interval` fires once for each tick that it has missed, so an idle clock jumps about a
-                // minute at most.
-                let most = if self.rules.has_short_idle_jumps { 6 } else { 16 };
-                server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
+                server.idle = if has_run { 0 } else { (server.idle + 1).min(IDLE_DOUBLINGS) };
             }
             Input::Local(SYNC) => {
                 self.step(server, Run::Still, cx, |running| _ = running.machine.with(State::sync_next));

@@ -103,9 +103,7 @@ fn is_caused_by_disk(message: &str, state: &State) -> bool {
     let has = |all: &[&str]| all.iter().any(|words| message.contains(words));
     // `assert!(result.is_ok())` may be about the failed operation itself.
     let is_check = has(&OF_A_CHECK) && !message.contains("is_ok()");
-    !state.rules().judges_first_panic
-        || has(&QUOTES_ERROR)
-        || (!is_check && (has(&OF_AN_ENDED_THREAD) || state.has_disk_just_failed()))
+    has(&QUOTES_ERROR) || (!is_check && (has(&OF_AN_ENDED_THREAD) || state.has_disk_just_failed()))
 }
 
 /// Explains an error that may come from the adapter.

@@ -226,7 +226,7 @@ fn a_command_ends_with_its_first_process_and_may_write_beside_the_file_of_messag
     let script = "test ! -e $ANTITHESIS_OUTPUT_DIR/sdk.jsonl && echo >$ANTITHESIS_OUTPUT_DIR/log || exit 1
         sh -c 'kill -ABRT $$'\n(sleep 2; echo helps; sleep 99999) &";
     let words = ["anytime_check succeeds", "helps"];
-    checking(script).with("rules", &5).expect(&format!("{CHECK}; recover 1"), 0, &words);
+    checking(script).expect(&format!("{CHECK}; recover 1"), 0, &words);
 }
 
 #[test]

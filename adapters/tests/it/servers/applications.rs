@@ -8,7 +8,7 @@ use std::fs;
 
 /// A project whose roles run shell scripts.
 fn project(roles: &Value, scripts: &[(&str, &str)]) -> Store {
-    let mut store = Store::moody("").with("rules", &5).with("roles", roles);
+    let mut store = Store::moody("").with("roles", roles);
     store.settings.retain(|name, _| !matches!(*name, "node" | "nodes" | "client" | "requests"));
     for (name, script) in scripts {
         fs::write(store.folder.path().join(name), script).unwrap();
@@ -147,7 +147,7 @@ while True:
         "pay": { "send": "POST /pay/{order_id}", "retries": "1" },
         "status": { "send": "HEAD /" },
     });
-    let store = Store::moody("").with("rules", &5).with("workload", &"none").with("requests", &requests);
+    let store = Store::moody("").with("workload", &"none").with("requests", &requests);
     let node = format!("{} run.py", store.python);
     let operations = json!({ "order": {}, "pay": {}, "status": { "when": "end" } });
     let store = store.running(server).with("node", &node).with("operations", &operations);
@@ -195,7 +195,7 @@ fn an_error_that_may_hide_a_failure_has_a_schedule() {
 #[test]
 #[ignore = "slow"]
 fn rounds_of_crash_points_do_not_undo_a_raised_weight() {
-    let store = Store::moody("").with("rules", &5);
+    let store = Store::moody("");
     let flags = "--executions 24 --strategy rounds --liveness never --faults kill=2000 --workers 1";
     let told = json(&store.fuzz(flags));
     let applied = |kind: &str| {

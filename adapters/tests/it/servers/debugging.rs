@@ -28,7 +28,7 @@ fn each(list: &Value, pick: impl Fn(&Value) -> Value) -> Value {
 fn disk_operations_inside_timer_steps_are_listed_but_not_hashed() {
     let program = "import os, time\ntime.sleep(0.5)\nfile = os.open('many', os.O_RDWR | os.O_CREAT)\n\
                    for at in range(5009): os.pwrite(file, b'x', at)";
-    let store = Store::new("syncs").with("rules", &4).running(program);
+    let store = Store::new("syncs").running(program);
     let steps = format!("{PUT}; timer 1 replies; request 1 run; timer 1 1s");
     let shown = text(&store.on_steps("replay --full", &steps).stdout);
     let after_put = shown.split_once("timer 1 replies\n").unwrap().1;
@@ -56,7 +56,7 @@ fn disk_operations_inside_timer_steps_are_listed_but_not_hashed() {
 #[test]
 #[ignore = "slow"]
 fn the_timeline_has_each_request_and_fault_with_its_end() {
-    let store = Store::new("lazy").with("rules", &4).with("nodes", &2);
+    let store = Store::new("lazy").with("nodes", &2);
     let steps = format!(
         "{PUT}; timer 1 replies; cut 1->2; cut 2->1; crash 1 at=1; request 1 put k1=8 client=2; timer 1 1s; \
          heal 1->2; heal 2->1; restart 1; timer 1 1s; request 1 get k0 client=1; request 1 get k1 client=2; \
@@ -104,7 +104,7 @@ else:
 #[test]
 #[ignore = "needs tshark"]
 fn tshark_reassembles_the_packets_of_nodes_and_clients() {
-    let store = Store::new("syncs").with("rules", &4).with("nodes", &2).running(TRAFFIC);
+    let store = Store::new("syncs").with("nodes", &2).running(TRAFFIC);
     let steps = format!(
         "{PUT}; request 2 run; timer 1 1s; request 1 run; timer 1 1s; clog 1->2; timer 1 1s; unclog 1->2; \
          timer 1 1s"
@@ -157,10 +157,10 @@ fn a_refused_export_leaves_nothing_behind() {
 #[ignore = "slow"]
 fn compare_sees_a_sync_inside_a_wait() {
     let steps = format!("{PUT}; timer 1 replies");
-    let shown = json(&Store::new("lazy").with("rules", &4).on_steps("show --trust --json", &steps));
+    let shown = json(&Store::new("lazy").on_steps("show --trust --json", &steps));
     let lines: Vec<_> = shown["trace"].as_array().unwrap().iter().map(Value::to_string).collect();
     for (how, words) in [("lazy", "All steps are the same"), ("syncs", "then b n1 disk sync node/0")] {
-        let store = Store::new(how).with("rules", &4);
+        let store = Store::new(how);
         fs::write(store.folder.path().join("trace.jsonl"), lines.join("\n")).unwrap();
         let output = store.on_steps("compare --trust trace.jsonl", &steps);
         assert!(text(&output.stdout).contains(words), "{output:?}");
@@ -170,7 +170,7 @@ fn compare_sees_a_sync_inside_a_wait() {
 #[test]
 #[ignore = "slow"]
 fn the_log_says_where_a_disk_fault_or_a_crash_point_has_hit() {
-    let mut store = Store::new("syncs").with("rules", &4);
+    let mut store = Store::new("syncs");
     store.contract += ",sync-fail=drops";
     for (fault, line) in [
         ("disk 1 no-space", "disk fault: no-space hits a write to node/0"),

@@ -12,8 +12,7 @@ fn agrees_with_linux(name: &str) {
     let real = Command::new("python3").arg(&program).current_dir(store.folder.path()).output().unwrap();
     assert!(real.status.success(), "{real:?}");
     let operators = json!({ "run": format!("{} {program}", store.python) });
-    let simulated =
-        store.with("operators", &operators).with("rules", &5).printed("request 1 run; timer 1 3s");
+    let simulated = store.with("operators", &operators).printed("request 1 run; timer 1 3s");
     let real = text(&real.stdout);
     for (simulated, real) in simulated.iter().zip(real.lines()) {
         assert_eq!(simulated, real);

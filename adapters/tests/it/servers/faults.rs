@@ -17,7 +17,7 @@ fn a_paused_or_stalled_server_answers_once_that_ends() {
         (format!("stall 1 500; {PUT}; timer 1 100ms"), false),
         (format!("stall 1 500; {PUT}; timer 1 1s"), true),
     ] {
-        let trace = text(&Store::new("syncs").with("rules", &4).on_steps("replay --full", &steps).stdout);
+        let trace = text(&Store::new("syncs").on_steps("replay --full", &steps).stdout);
         assert!(trace.contains("verdict=pass"), "{trace}");
         assert_eq!(trace.contains("answered"), is_answered, "{trace}");
     }
@@ -176,11 +176,9 @@ fn an_allowed_exit_excuses_a_stall_unless_all_nodes_are_out() {
 
 #[test]
 #[ignore = "slow"]
-fn an_operator_excuses_no_total_outage_under_the_old_rules() {
+fn an_operator_excuses_a_total_outage() {
     let store = Store::moody("stays-out").with("operators", &serde_json::json!({ "drain": "true" }));
-    let steps = "request 1 drain; kill 1; recover 1";
-    assert_eq!(store.verdict(steps), "unknown");
-    assert_eq!(store.with("rules", &3).verdict(steps), "recovers-after-heal");
+    assert_eq!(store.verdict("request 1 drain; kill 1; recover 1"), "unknown");
 }
 
 #[test]
@@ -218,5 +216,5 @@ fn a_fault_or_an_operator_that_outlasts_the_schedule_fails_no_sound_server() {
     assert_eq!(operated.verdict("request 1 run; kill 1; recover 1"), "unknown");
     // The server closes the connection in the middle of a reply without a length, and ends later.
     let steps = format!("{WRITTEN}; request 1 get k0 client=1; timer 1 10ms; stop 1; recover 1");
-    assert_eq!(Store::new("dawdles").with("rules", &4).verdict(&steps), "pass");
+    assert_eq!(Store::new("dawdles").verdict(&steps), "pass");
 }

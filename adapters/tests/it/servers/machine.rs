@@ -44,7 +44,7 @@ for name in b'\2n2', b'\7nowhere':
     asker.send(b'id\1\0\0\1' + bytes(6) + name + b'\0\0\1\0\1')
     answer = asker.recv(512)
     print(answer[3] & 15, answer[7] and socket.inet_ntoa(answer[-4:]))";
-    let store = Store::new("syncs").with("nodes", &2).with("rules", &5).running(program);
+    let store = Store::new("syncs").with("nodes", &2).running(program);
     assert_eq!(store.printed(RUN), ["0 10.0.0.2", "3 0"]);
 }
 
@@ -56,14 +56,14 @@ fn what_needs_privileges_is_refused_and_the_execution_goes_on() {
 libc = ctypes.CDLL(None, use_errno=True)
 for call in (323, 0), (272, 0x10000000), (56, 0x10000011, 0), (105, 0):
     print(libc.syscall(*call), errno.errorcode[ctypes.get_errno()])";
-    assert_eq!(Store::new("syncs").with("rules", &5).running(program).printed(RUN), ["-1 EPERM"; 4]);
+    assert_eq!(Store::new("syncs").running(program).printed(RUN), ["-1 EPERM"; 4]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_variable_pwd_names_the_working_directory() {
     let program = "import os\nprint(os.getcwd(), [it for it in os.environ.items() if 'PWD' in it[0]])";
-    let printed = Store::new("syncs").with("rules", &5).running(program).printed(RUN);
+    let printed = Store::new("syncs").running(program).printed(RUN);
     assert_eq!(printed, ["/node [('PWD', '/node')]"]);
 }
 
@@ -75,21 +75,19 @@ fn any_kernel_tells_which_descriptors_are_duplicates() {
 null, other, own = os.open('/dev/null', 0), os.open('/dev/null', 0), os.open('.', 0)
 for pair in (null, os.dup(null)), (own, os.dup(own)), (null, other), (null, own), (own, null):
     print(fcntl.fcntl(pair[0], 1027, pair[1]), os.get_blocking(null))";
-    let printed = Store::new("syncs").with("rules", &5).running(program).printed(RUN);
+    let printed = Store::new("syncs").running(program).printed(RUN);
     assert_eq!(printed, ["1 True", "1 True", "0 True", "0 True", "0 True"]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_second_detach_fails_only_on_a_full_machine() {
+fn a_second_detach_fails() {
     let program = "import ctypes
 libc = ctypes.CDLL(None)
 libc.shmat.restype = ctypes.c_long
 address = ctypes.c_long(libc.shmat(libc.shmget(0, 4096, 0o600), None, 0))
 print(libc.shmdt(address), libc.shmdt(address))";
-    for (rules, results) in [(4, "0 0"), (5, "0 -1")] {
-        assert_eq!(Store::new("syncs").with("rules", &rules).running(program).printed(RUN), [results]);
-    }
+    assert_eq!(Store::new("syncs").running(program).printed(RUN), ["0 -1"]);
 }
 
 #[test]
@@ -106,7 +104,7 @@ try: os.open('{}/link/../file', os.O_CREAT)
 except OSError: print('refused')",
         real.display()
     );
-    let printed = Store::new("syncs").with("rules", &5).running(&program).printed(RUN);
+    let printed = Store::new("syncs").running(&program).printed(RUN);
     let is_made = real.join("other/file").exists();
     fs::remove_dir_all(real).unwrap();
     assert!(!is_made);
@@ -126,10 +124,8 @@ fn a_path_that_only_reads_like_dev_null_changes_no_real_file() {
     let path = real.join("link").join("../".repeat(depth)).join("dev/null");
     fs::write(&path, "kept").unwrap();
     let program = format!("print(open('{}', 'w').write('lost'))", path.display());
-    for rules in [3, 4, 5] {
-        assert_eq!(Store::new("syncs").with("rules", &rules).running(&program).printed(RUN), ["4"]);
-        assert_eq!(fs::read_to_string(real.join("dev/null")).unwrap(), "kept", "rules {rules}");
-    }
+    assert_eq!(Store::new("syncs").running(&program).printed(RUN), ["4"]);
+    assert_eq!(fs::read_to_string(real.join("dev/null")).unwrap(), "kept");
     fs::remove_dir_all(real).unwrap();
 }
 
@@ -148,7 +144,7 @@ def interrupt_and_exit():
     os._exit(1)
 _thread.start_new_thread(interrupt_and_exit, ())";
     let operator = "import socket; socket.socket(socket.AF_UNIX).connect('\\0admin')";
-    let store = after(Store::new("").with("rules", &5).running(operator), server);
+    let store = after(Store::new("").running(operator), server);
     assert_eq!(store.verdict(RUN), "node-runs");
 }
 
@@ -168,7 +164,7 @@ _thread.start_new_thread(read_little, ())";
 peer = socket.create_connection(('10.0.0.2', 81), 40)
 try: peer.sendall(bytes(8 << 20))
 except ConnectionResetError: print('reset')";
-    let store = after(Store::new("").with("nodes", &2).with("rules", &5).running(operator), server);
+    let store = after(Store::new("").with("nodes", &2).running(operator), server);
     assert_eq!(store.printed(&format!("{RUN}; timer 1 1s; crash 2; restart 2; timer 1 3s")), ["reset"]);
 }
 
@@ -228,18 +224,16 @@ print('awake')";
 
 #[test]
 #[ignore = "slow"]
-fn only_under_the_released_rules_the_counter_of_the_processor_outlasts_a_power_loss() {
+fn the_counter_of_the_processor_starts_over_after_a_power_loss() {
     // The code is `rdtsc; mov eax, edx; ret`, and returns the upper half of the nanoseconds.
     let server = "import mmap
 code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7)
 code.write(bytes.fromhex('0f3189d0c3'))
 upper = ctypes.CFUNCTYPE(ctypes.c_uint)(ctypes.addressof(ctypes.c_char.from_buffer(code)))()
 print('boot', round(upper * 2**32 / 3600e9), int(time.monotonic() / 3600))";
-    for (rules, rebooted) in [(3, "24 1"), (4, "1 1")] {
-        let log = log_of(&after(Store::new("").with("rules", &rules), server), "crash 1; restart 1");
-        let hours: Vec<_> = log.lines().filter_map(|line| Some(line.split_once(" boot ")?.1)).collect();
-        assert_eq!(hours, ["24 24", rebooted], "{log}");
-    }
+    let log = log_of(&after(Store::new(""), server), "crash 1; restart 1");
+    let hours: Vec<_> = log.lines().filter_map(|line| Some(line.split_once(" boot ")?.1)).collect();
+    assert_eq!(hours, ["24 24", "1 1"], "{log}");
 }
 
 #[test]
@@ -374,10 +368,8 @@ peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 5)
 begun = time.monotonic()
 try: peer.recv(1)
 except ConnectionResetError: print(round(time.monotonic() - begun))";
-    for (rules, seconds) in [(3, "1"), (4, "5")] {
-        let store = after(Store::new("").with("nodes", &2).with("rules", &rules).running(operator), server);
-        assert_eq!(store.printed(&format!("{RUN}; crash 2; restart 2; timer 1 3s; timer 1 3s")), [seconds]);
-    }
+    let store = after(Store::new("").with("nodes", &2).running(operator), server);
+    assert_eq!(store.printed(&format!("{RUN}; crash 2; restart 2; timer 1 3s; timer 1 3s")), ["5"]);
 }
 
 #[test]
@@ -429,7 +421,6 @@ for act in os.fsync, os.fdatasync, lambda _: os.sync(), lambda _: os.pwrite(file
     print((time.time_ns() - before) // 1000)";
     let store = Store::moody("").running(program);
     assert_eq!(store.printed(RUN).concat(), "11110");
-    assert_eq!(store.with("rules", &3).printed(RUN).concat(), "00000");
 }
 
 /// An executable for 32-bit x86 that exits with 0.
@@ -447,7 +438,7 @@ fn program_of_32_bits() -> Vec<u8> {
 #[ignore = "slow"]
 fn nightly_a_program_that_the_tracer_cannot_follow_is_inconclusive() {
     use std::os::unix::fs::PermissionsExt;
-    let store = Store::new("syncs").with("rules", &4);
+    let store = Store::new("syncs");
     let path = store.folder.path().join("narrow");
     std::fs::write(&path, program_of_32_bits()).unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();

@@ -54,11 +54,11 @@ impl Store {
         store.with("nodes", &1).with("node", &node).with("client", &"http:80").with("requests", &requests)
     }
 
-    /// One node of `moody.py`, under the rules of the release 7a93cb2.
+    /// One node of `moody.py`.
     fn moody(habits: &str) -> Self {
         let store = Self::new(habits);
         let node = store.settings["node"].replace("store.py", "moody.py");
-        store.with("node", &node).with("rules", &4).with("patience", &2)
+        store.with("node", &node).with("patience", &2)
     }
 
     /// One node of Redis, which syncs each write.
@@ -81,7 +81,7 @@ impl Store {
     }
 
     fn on_steps(&self, command: &str, steps: &str) -> Output {
-        let mut schedule = "misrule schedule 2\ntarget server 0.1.0\n".to_owned();
+        let mut schedule = "misrule schedule 7\ntarget server 0.1.0\n".to_owned();
         for (name, value) in &self.settings {
             writeln!(schedule, "set {name}={value}").unwrap();
         }
@@ -171,7 +171,7 @@ fn nightly_each_fault_that_the_fault_model_allows_happens() {
 #[ignore = "slow"]
 fn a_node_reaches_other_nodes_and_nothing_of_the_machine() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let store = Store::new("syncs").with("nodes", &2).with("rules", &5);
+    let store = Store::new("syncs").with("nodes", &2);
     let real = store.folder.path().join("comm");
     // A program may write to the file of this name in `/proc`.
     fs::write(&real, "kept").unwrap();

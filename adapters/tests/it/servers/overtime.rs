@@ -58,7 +58,7 @@ fn after_kills(lost_from: u32) -> Store {
         echo $kills $(echo "$history" | sed '/"recover"/q' | cksum | tr -d ' ') $verdict >>asked
         echo '{{"verdict":"'$verdict'","property":"ships"}}'"#
     );
-    checked(3600, &checker).with("rules", &5)
+    checked(3600, &checker)
 }
 
 const ONLY_KILLS: &str = "--contract no-stop,no-failpoint --faults kill=2000,crash=0 \
@@ -167,7 +167,7 @@ moody = open('{ROOT}/tests/servers/moody.py').read()
     );
     let node = format!("{} run.py", store.python);
     let roles = json!({ "first": {}, "second": { "kind": "app", "client": "" } });
-    store.running(&program).with("rules", &5).with("nodes", &"").with("node", &node).with("roles", &roles)
+    store.running(&program).with("nodes", &"").with("node", &node).with("roles", &roles)
 }
 
 const AFTER_KEEPALIVES: [&str; 1] = ["keepalives had reset half-open connections"];
@@ -182,7 +182,6 @@ fn a_stall_that_a_keepalive_ends_is_a_failure_only_of_replicas() {
     tested.with("client", &"").with("requests", &"").expect("crash 1; recover 1,2,3", 2, &AFTER_KEEPALIVES);
     let failure = ["FAILED  recovers-after-heal"];
     stalls(false).expect(steps, 1, &failure);
-    stalls(true).with("rules", &4).expect(steps, 1, &failure);
     let replicas = json!({ "first": {}, "second": { "client": "" } });
     stalls(true).with("roles", &replicas).expect(steps, 1, &failure);
 }

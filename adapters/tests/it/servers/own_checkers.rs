@@ -286,7 +286,7 @@ fn the_manuals_operations_work_and_an_argument_hides_a_placeholder() {
     let server = "[s]\ntarget = 'server'\n[s.set]\nnodes = 1\nnode = 'redis-server'\nclient = 'resp:6379'\n\
         checker = 'sh check.sh'\n\
         requests = { grant.send = 'PING', lock.send = 'ECHO {name}-{number}', dump.send = 'PING' }\n";
-    let steps = "misrule schedule 2\ntarget server 0.1.0\nset rules=4\ncontract tcp,ordered\nseed 1\n\
+    let steps = "misrule schedule 7\ntarget server 0.1.0\ncontract tcp,ordered\nseed 1\n\
         # misrule.toml: [s]\nrequest 1 lock name=red client=1\ntimer 1 replies\n";
     let folder = Folder::new("manual");
     fs::write(folder.path().join("misrule.toml"), format!("{server}{operations}")).unwrap();

@@ -30,7 +30,6 @@ for line in sys.stdin:
     let store = store.with("client", &command);
     let steps = "request 1 generate client=1; request 1 generate client=2; timer 1 replies";
     assert_eq!(store.verdict(steps), "ids-are-unique");
-    assert_eq!(store.with("rules", &3).verdict(steps), "pass");
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn a_copy_keeps_what_a_fork_loses_and_shares_nothing() {
 #[test]
 #[ignore = "slow"]
 fn a_copy_keeps_watches_semaphores_queues_and_terminals() {
-    let counts = snapshots(&tangled("collects").with("rules", &5), "--executions 12 --snapshots compare");
+    let counts = snapshots(&tangled("collects"), "--executions 12 --snapshots compare");
     assert!(counts["off"].is_null() && counts["compared"].as_u64() >= Some(8), "{counts}");
 }
 
@@ -105,7 +105,7 @@ fn a_campaign_says_why_a_server_cannot_be_copied() {
 #[test]
 #[ignore = "slow"]
 fn each_seed_starts_on_the_disk_of_one_preparation() {
-    let store = Store::new("syncs").with("rules", &4).with("files", &json!({ "given": "{name}" }));
+    let store = Store::new("syncs").with("files", &json!({ "given": "{name}" }));
     let node = format!("sh -c 'echo has $(cat made) $(stat -c %a made); exec {}'", store.settings["node"]);
     let mut store = store.with("node", &node).with("prepare", &"sh -c 'sleep 2; install -m 600 given made'");
     store.contract += ",wipe=1";

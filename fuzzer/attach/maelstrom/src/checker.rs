@@ -4,15 +4,14 @@ use crate::execution::{AVAILABLE, Execution};
 use crate::node::{Nodes, View};
 use crate::process::NodeError;
 use crate::recovery::RecoveryDriver;
-use crate::rules::Rules;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_workloads::{Entry, ExecutionCounter};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::machine::own_code;
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, ExtraCounts, Recovering, Recovers, Recovery, Report, Seen, Settings,
-    Tally, Violation, bits, cancel,
+    Checker, Choice, Direction, Enabled, ExtraCounts, Recovering, Recovers, Recovery, Report, Seen, Tally,
+    Violation, bits, cancel,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -43,8 +42,6 @@ pub(crate) struct WorkloadChecker {
     /// The position of [`LENS`] among the lenses of this run.
     lens: Option<u8>,
     driver: RefCell<Option<RecoveryDriver>>,
-    /// Whether clients hold back beyond [`BACKLOG_MAX`].
-    limits_backlog: bool,
     /// Executions in which the workload's checker has given up, and those in which misrule has stopped
     /// watching a node.
     undecided: ExecutionCounter,
@@ -55,12 +52,10 @@ impl WorkloadChecker {
     pub(crate) fn new(
         execution: Rc<RefCell<Execution>>,
         entry: &'static Entry,
-        settings: &Settings,
         history: Option<Linearizable<Cell>>,
         lens: Option<u8>,
     ) -> Self {
         Self {
-            limits_backlog: entry.converges.is_some() && Rules::of(settings).limits_backlog,
             execution,
             entry,
             listener: Listener::new(history),
@@ -95,13 +90,14 @@ impl WorkloadChecker {
             report.violation = self.violation(seen);
         }
         let mut execution = self.execution.borrow_mut();
-        let paused =
-            bits(seen.up).filter(|node| execution.rules.pauses_nodes && !seen.links.is_open(*node, *node));
+        let paused = bits(seen.up).filter(|node| !seen.links.is_open(*node, *node));
         execution.paused = paused.map(|node| 1 << node).sum();
         if execution.recovery.is_none() {
-            execution.oldest = oldest_in_flight(seen, execution.rules.time_passes_in_partitions);
+            // A message that cannot arrive does not hold time back.
+            let can_arrive = |&(from, to): &_| seen.links.is_open(from, to) && seen.up >> to & 1 == 1;
+            execution.oldest = oldest_in_flight(seen, can_arrive);
             execution.due = seen.views.iter().filter_map(|view| view.due).min();
-            execution.is_congested = self.limits_backlog
+            execution.is_congested = self.entry.converges.is_some()
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
         // An execution that the end of a campaign cuts short does not count.
@@ -153,7 +149,7 @@ impl WorkloadChecker {
         let open = execution.open.values().next();
         if open.is_none() && starting.is_none()
             || !seen.views.iter().all(View::is_idle)
-            || oldest_in_flight(seen, false).is_some()
+            || oldest_in_flight(seen, |_| true).is_some()
         {
             return None;
         }
@@ -178,11 +174,9 @@ fn links(seen: &Seen<'_, Nodes>) -> impl Iterator<Item = (NodeId, NodeId)> {
     (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)))
 }
 
-/// When the oldest message in flight was sent. With `must_arrive`, ignores messages on closed links or to
-/// crashed nodes, which need not hold time back.
-fn oldest_in_flight(seen: &Seen<'_, Nodes>, must_arrive: bool) -> Option<Duration> {
-    let can_arrive = |&(from, to): &(NodeId, NodeId)| seen.links.is_open(from, to) && seen.up >> to & 1 == 1;
-    let links = links(seen).filter(|link| !must_arrive || can_arrive(link));
+/// When the oldest message in flight was sent, of those on the links that count and those of services.
+fn oldest_in_flight(seen: &Seen<'_, Nodes>, counts: impl Fn(&(NodeId, NodeId)) -> bool) -> Option<Duration> {
+    let links = links(seen).filter(counts);
     let on_links = links.filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
     on_links.chain(bits(seen.up).filter_map(|node| seen.views[usize::from(node)].oldest)).min()
 }

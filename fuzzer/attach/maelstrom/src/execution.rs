@@ -4,7 +4,6 @@ use crate::clock::Clock;
 use crate::pace::{CLIENT_TIMEOUT, Pace};
 use crate::protocol::{Caller, summarize};
 use crate::repeats::RepeatChecker;
-use crate::rules::Rules;
 use crate::services::Services;
 use misrule_tracer::Inexact;
 use misrule_workloads::{Counts, Entry, Invocation, Reply, Workload, wrong_type};
@@ -27,7 +26,6 @@ pub(crate) struct Execution {
     pub(crate) is_total: bool,
     /// Whether a node may get a request before it has answered the last.
     may_overlap: bool,
-    pub(crate) rules: Rules,
     /// The longest timeout that a node has shown.
     pub(crate) timeout: Duration,
     /// Why a replay may differ.
@@ -94,7 +92,7 @@ impl Execution {
     pub(crate) fn new(entry: &Entry, settings: &Settings) -> Self {
         Self {
             workload: (entry.make)(settings),
-            services: Services::new(settings),
+            services: Services::default(),
             clock: Clock::default(),
             pace: Pace::of(settings),
             is_total: settings.word("availability") == "total",
@@ -103,7 +101,6 @@ impl Execution {
             last: BTreeMap::new(),
             sent: BTreeMap::new(),
             calls: BTreeMap::new(),
-            rules: Rules::of(settings),
             timeout: Duration::ZERO,
             inexact: None,
             refusing: 0,
@@ -167,10 +164,10 @@ impl Execution {
             return None;
         }
         let mut request = self.workload.request(invocation)?;
-        let caller = self.caller(invocation);
+        let caller = Caller::of(invocation);
         let sent = self.sent.entry(caller).or_default();
         *sent += 1;
-        let id = if self.rules.clients_number_requests { *sent } else { invocation.call };
+        let id = *sent;
         request["msg_id"] = id.into();
         let text = request.to_string();
         self.counts.requested(invocation.operation);
@@ -197,11 +194,6 @@ impl Execution {
             self.clock.advance_to(until);
         }
         until <= self.clock.now()
-    }
-
-    pub(crate) fn caller(&self, invocation: Invocation) -> Caller {
-        let node = self.rules.clients_number_requests.then_some(invocation.node);
-        Caller { client: invocation.client, node }
     }
 
     /// The client's last request, if it has no reply.

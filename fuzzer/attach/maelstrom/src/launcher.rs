@@ -5,7 +5,6 @@
 use crate::clock::Clock;
 use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, TimeSlice};
-use crate::rules::Rules;
 use crate::settings::NODES_MAX;
 use misrule_launch::Program;
 use misrule_tracer::{Identity, Image};
@@ -41,8 +40,7 @@ impl Launcher {
                 lists_calls,
                 // With total availability each request has a deadline, and a node may measure time by
                 // counting its sleeps.
-                polls_steadily: !Rules::of(settings).slows_polling
-                    || settings.word("availability") == "total",
+                polls_steadily: settings.word("availability") == "total",
                 ..Identity::default()
             },
             images: RefCell::new((settings.word("start") == "copy").then(BTreeMap::new)),

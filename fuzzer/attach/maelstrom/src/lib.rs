@@ -11,7 +11,7 @@
 //! Where the system allows it, nodes run under a tracer, one thread at a time and on a simulated clock. They
 //! then repeat themselves. Otherwise they run in real time. The step `wait` lets time pass for a node.
 //!
-//! Internal to misrule; users reach it through `misrule-process`.
+//! Internal to misrule; users reach it through the command `misrule`.
 
 mod checker;
 mod clock;
@@ -27,7 +27,6 @@ mod process;
 mod protocol;
 mod recovery;
 mod repeats;
-mod rules;
 mod services;
 mod settings;
 mod tactics;
@@ -68,7 +67,6 @@ fn target_of(entry: &'static Entry) -> Target {
             tactics: misrule_engine::tactics(&tactics::TACTICS),
             ..Capabilities::PROCESSES
         })
-        .formerly("rules", "2")
         // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.
         .contract("reorder,no-crash,capacity=1000")
         .lenses(&[LENS])
@@ -90,7 +88,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, WorkloadChecker)
     let history = entry.is_linearizable().then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
     let execution = Rc::new(RefCell::new(Execution::new(entry, &setup.settings)));
-    let checker = WorkloadChecker::new(Rc::clone(&execution), entry, &setup.settings, history, lens);
+    let checker = WorkloadChecker::new(Rc::clone(&execution), entry, history, lens);
     let nodes = Nodes {
         vocabulary,
         launcher: Launcher::new(settings::program(setup.settings.word("node"))?, &setup.settings),

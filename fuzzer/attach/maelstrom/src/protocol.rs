@@ -2,6 +2,7 @@
 
 use crate::process::NodeError;
 use crate::services::SERVICES;
+use misrule_workloads::Invocation;
 use misrule_world::{NodeId, Numbering};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -24,8 +25,14 @@ pub(crate) enum Address {
 pub(crate) struct Caller {
     pub(crate) client: u8,
     /// Maelstrom's clients talk to one node each, and programs rely on that. So our clients have a name for
-    /// each node: client 2 talks to n3 as `c203`. `None` with `rules` below 3, where a client has one name.
+    /// each node: client 2 talks to n3 as `c203`. `None` for a name such as `c2`, at which nobody waits.
     pub(crate) node: Option<NodeId>,
+}
+
+impl Caller {
+    pub(crate) fn of(invocation: Invocation) -> Self {
+        Self { client: invocation.client, node: Some(invocation.node) }
+    }
 }
 
 /// A line that a node has written.

@@ -60,7 +60,6 @@ pub(crate) fn common() -> Vec<Setting> {
             "copy",
             "with fresh, each execution starts the nodes' program again",
         ),
-        Setting::integer("rules", 1, 3, 3, "1 and 2 give steps the meaning that they have in old schedules"),
     ]
 }
 

@@ -23,7 +23,7 @@ fn run_with_states() -> (impl Run, [Rc<RefCell<Execution>>; 2]) {
         target_of(entry).setup(&[("node", PROGRAM), ("nodes", "1"), ("time", "real")], "", &[]).unwrap();
     let (nodes, _) = open(entry, &setup).unwrap();
     let of_checker = Rc::new(RefCell::new(Execution::new(entry, &setup.settings)));
-    let checker = WorkloadChecker::new(Rc::clone(&of_checker), entry, &setup.settings, None, None);
+    let checker = WorkloadChecker::new(Rc::clone(&of_checker), entry, None, None);
     let states = [Rc::clone(&nodes.execution), of_checker];
     (World::new(nodes, checker, setup.contract), states)
 }

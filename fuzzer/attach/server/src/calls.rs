@@ -90,7 +90,7 @@ impl NodeStep<'_> {
         }
         let replaced = self.execution.requests.open.insert(id, open);
         debug_assert!(replaced.is_none(), "each request has its own ID");
-        if !self.config.rules.clients_have_latency || matches!(purpose, Purpose::Status) {
+        if matches!(purpose, Purpose::Status) {
             self.transmit_request(id);
         } else {
             self.node.client_acts_at.get_or_insert(self.execution.now + LATENCY);
@@ -118,9 +118,6 @@ impl NodeStep<'_> {
         let now = self.execution.now;
         if self.is_held(Role::Client) {
             return false;
-        }
-        if !self.config.rules.clients_have_latency {
-            return self.run(Role::Client);
         }
         if self.node.client_acts_at.take_if(|time| *time <= now).is_none() {
             if self.program(Role::Client).as_ref().is_some_and(|client| client.can_run(now)) {
@@ -188,10 +185,8 @@ impl NodeStep<'_> {
             port,
             servers,
             templates: &self.config.templates,
-            keeps_cookies: self.config.rules.clients_keep_cookies,
             hosts: &own.site.hosts,
             me: self.node.me,
-            follows_redirects: self.config.rules.clients_follow_redirects,
             ends_of: &|node| {
                 let record = &self.execution.records[usize::from(node)];
                 record.stops_by.is_none().then_some(record.ends)

@@ -139,17 +139,13 @@ impl Ending {
                 && (record.has_exited || execution.now < record.started + needed)
         };
         let is_excused = execution.has_failed_disk() || execution.excuses.has_been_operated;
-        config.rules.watches_restarts
-            && execution.are_all(self.core)
-            && !is_excused
-            && bits(self.core).any(is_unsteady)
+        execution.are_all(self.core) && !is_excused && bits(self.core).any(is_unsteady)
     }
 
     /// Whether a command runs although nothing shows that it gets anything done, and no later command takes
     /// its place.
     fn has_hanging_command(config: &Config, execution: &Execution) -> bool {
-        config.rules.has_overtime
-            && !execution.commands.is_idle()
+        !execution.commands.is_idle()
             && !execution.commands.has_checked_after_faults
             && config.commands(|prefix| matches!(prefix, Prefix::Eventually | Prefix::Suite)).is_empty()
     }

@@ -38,9 +38,7 @@ impl NodeStep<'_> {
         let (tail, log) = self.program(role).as_ref().map_or_default(|it| (it.tail(), it.last_lines()));
         let stack = self.program(role).as_ref().map_or_default(Running::stack);
         let reason = self.program(role).as_ref().map_or_default(Running::reason);
-        if let Role::Template(slot) = role
-            && self.config.rules.commands_leave_helpers
-        {
+        if let Role::Template(slot) = role {
             self.keep_helpers(slot);
         }
         self.kill(role);
@@ -89,7 +87,6 @@ impl NodeStep<'_> {
     /// Acts as a service manager. `is_meant` is false if only the disk excuses the exit.
     fn restart_after_exit(&mut self, is_meant: bool, how: &str) {
         let now = self.execution.now;
-        let rules = self.config.rules;
         let have_faults_stopped = self.execution.commands.have_faults_stopped;
         let is_ready = self.execution.is_ready();
         let record = self.execution.record(self.node.me);
@@ -97,11 +94,11 @@ impl NodeStep<'_> {
         record.has_exited = true;
         record.last_life = now.saturating_sub(record.started);
         record.exits = if now < record.started + STAYS_UP { record.exits + 1 } else { 1 };
-        record.exits_after_faults += u32::from(is_meant && have_faults_stopped && rules.has_overtime);
-        let doublings = if rules.watches_restarts { (record.exits - 1).min(RESTART_DOUBLINGS) } else { 0 };
+        record.exits_after_faults += u32::from(is_meant && have_faults_stopped);
+        let doublings = (record.exits - 1).min(RESTART_DOUBLINGS);
         let time = now + (RESTART_AFTER * (1 << doublings)).min(self.config.patience).max(RESTART_AFTER);
         self.node.starts_at = (record.refusals < REFUSALS_MAX).then_some(time);
-        if !is_ready && rules.watches_restarts && time > self.config.outage_max() {
+        if !is_ready && time > self.config.outage_max() {
             self.abort_early_exit(how);
         }
     }

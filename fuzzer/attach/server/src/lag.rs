@@ -1,6 +1,5 @@
 //! Follows a node that serves without some acknowledged data, from round to round.
 
-use crate::config::Config;
 use crate::execution::Execution;
 use crate::verdict::{Lag, Source};
 use misrule_world::bits;
@@ -18,10 +17,8 @@ pub(crate) struct Lack {
 }
 
 /// `asked` and `serving` are bit sets of nodes.
-pub(crate) fn source_of(config: &Config, execution: &Execution, asked: u64, serving: u64) -> Source {
-    if !config.rules.waits_for_lagging_nodes {
-        Source::None
-    } else if bits(asked).any(|node| execution.workload.missing_at(node).is_none()) {
+pub(crate) fn source_of(execution: &Execution, asked: u64, serving: u64) -> Source {
+    if bits(asked).any(|node| execution.workload.missing_at(node).is_none()) {
         Source::Known
     } else if serving == asked {
         Source::None

@@ -4,9 +4,9 @@
 //! timer's step lets time pass for all nodes, and the [`System`](misrule_world::System) delivers their
 //! packets meanwhile as inner choices.
 //!
-//! Internal to misrule; users reach it through `misrule-process`.
+//! Internal to misrule; users reach it through the command `misrule`.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(misrule_portable)))]
 
 mod antithesis;
 mod blame;
@@ -104,7 +104,6 @@ pub fn server() -> Target {
     .specification(Named::KeyValue)
     .lenses(&lenses::LENSES.map(|(name, _)| name))
     .properties(&[exits::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE, commands::SUCCEED, suite::PASS])
-    .formerly("rules", "3")
     .steps_max(120);
     for property in config::workloads().flat_map(|entry| entry.properties) {
         if !target.properties.contains(property) {

@@ -125,15 +125,12 @@ impl NodeStep<'_> {
         *starts += 1;
         // A program's random bytes must not change when the minimizer removes the starts of other programs.
         let number = (*starts * 3 + role.kind() as u32) * 16 + u32::from(me);
-        let rules = self.config.rules;
         let lists_calls = self.config.settings.word("calls") == "log";
         let identity = Identity {
             seed: mix(self.cx.seed() ^ mix(seed.unwrap_or(number.into()))),
             number,
             lists_calls,
-            yields_in_spins: role == Role::Server && rules.yields_in_spins,
-            reads_date_quickly: rules.reads_date_quickly,
-            shares_futexes_exactly: rules.has_full_machine,
+            yields_in_spins: role == Role::Server,
             ..Identity::default()
         };
         // Servers seed their timeouts with the time. Two that started at once would tie in every election.
@@ -150,19 +147,14 @@ impl NodeStep<'_> {
             self.execution.diagnostics.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
         let crashes = crashes.map(|(sender, _)| sender.clone());
         let Node { machine, locks, clock, .. } = &*self.node;
-        let has_two_processors = role == Role::Server
-            && rules.may_have_two_processors
-            && Cluster::has_two_processors(self.cx.seed());
-        let command = command_of(program, self.config.node(me), rules, has_two_processors);
+        let has_two_processors = role == Role::Server && Cluster::has_two_processors(self.cx.seed());
+        let command = command_of(program, self.config.node(me), has_two_processors);
         match Running::start(command, self.config.node(me), machine, locks, clock, identity, crashes) {
             Ok(mut running) => {
                 if let Role::Template(_) = role {
-                    running.ends =
-                        if rules.commands_leave_helpers { Ends::WithFirst } else { Ends::AsScript };
+                    running.ends = Ends::WithFirst;
                 }
-                let mut syscalls = self.program(role).insert(running).syscalls();
-                syscalls.outlives_disk = role == Role::Client;
-                syscalls.write_time = rules.write_time;
+                self.program(role).insert(running).syscalls().outlives_disk = role == Role::Client;
             }
             Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
         }
@@ -305,8 +297,7 @@ impl NodeStep<'_> {
         if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
             self.execution.abort(format!("on n{}, {text}{}", me + 1, running.last_lines()));
         }
-        let must_rest = role == Role::Client && self.config.rules.restless_client_is_error;
-        if let Some(what) = running.excess().filter(|_| must_rest) {
+        if let Some(what) = running.excess().filter(|_| role == Role::Client) {
             self.execution.abort(format!("the client on n{} {what}{}", me + 1, running.last_lines()));
         }
         let has_crashed = self.cx.disk().has_crashed();
@@ -317,9 +308,7 @@ impl NodeStep<'_> {
         self.execution.work += std::mem::take(&mut running.syscalls().calls);
         let end = running.status();
         self.node.may_exit |= role == Role::Server && end.is_some() && running.was_told_to_end();
-        if role == Role::Server || self.config.rules.suspects_all_programs {
-            self.execution.excuses.blame.note(me, role.kind(), &written, self.execution.is_ready());
-        }
+        self.execution.excuses.blame.note(me, role.kind(), &written, self.execution.is_ready());
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
         }

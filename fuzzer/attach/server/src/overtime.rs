@@ -139,8 +139,7 @@ impl Overtime {
     /// A keepalive is one of the program's own timers, but by default it fires later than all other skips.
     /// Replicas exist to outlast the power loss of a peer, so two hours without service are their failure.
     fn next_for_keepalives(&mut self, config: &Config, execution: &mut Execution) -> Option<u8> {
-        let may_skip = config.rules.waits_for_keepalives && !config.has_only_replicas();
-        if !may_skip || self.is_settled || self.has_reached_keepalives {
+        if config.has_only_replicas() || self.is_settled || self.has_reached_keepalives {
             return None;
         }
         execution.skip = Some(half_open::until_keepalives(execution)?);

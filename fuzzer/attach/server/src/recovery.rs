@@ -103,7 +103,7 @@ impl RecoveryDriver {
             self.overtime.end(execution);
             return direction;
         }
-        if let Some(missing) = missing.filter(|_| config.rules.has_overtime)
+        if let Some(missing) = missing
             && (self.overtime.has_begun() || !may_end_early(&direction, execution))
         {
             execution.server_counts.overtimes_begun += u64::from(!self.overtime.has_begun());
@@ -159,9 +159,7 @@ impl RecoveryDriver {
                 let ending = Ending::new(execution.now, self.core);
                 self.ending.insert(ending).next(config, execution, enabled)
             }
-            Direction::Stalled(_)
-                if config.rules.replaces_silent_clients && replace_silent_clients(execution) =>
-            {
+            Direction::Stalled(_) if replace_silent_clients(execution) => {
                 self.begun = (execution.now + config.patience / 2).saturating_sub(config.outage_max());
                 self.next_in_time(config, execution, enabled)
             }
@@ -352,14 +350,14 @@ impl RecoveryDriver {
         let asked = self.asked(config);
         let serving = asked & !execution.requests.failing;
         let are_enough = config.are_enough(serving, asked);
-        if std::mem::replace(&mut self.has_served, are_enough) && config.rules.service_ends_outage {
+        if std::mem::replace(&mut self.has_served, are_enough) {
             self.served_until = execution.now;
         }
         let lacks = bits(serving)
             .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
         match lacks {
             Some(text) => {
-                let source = source_of(config, execution, asked, serving);
+                let source = source_of(execution, asked, serving);
                 let lack = Lack::after(self.lacking.take(), text, source, execution);
                 Round::Lacks(self.lacking.insert(lack).lag(execution))
             }
@@ -378,7 +376,6 @@ impl RecoveryDriver {
             has_bad_disk: execution.has_failed_disk(),
             has_been_operated: execution.excuses.has_been_operated,
             has_had_allowed_exit: execution.excuses.has_had_allowed_exit && !execution.has_crash_loop(),
-            excuses_total_outage: config.rules.excuses_total_outage,
             is_whole: execution.are_all(self.core),
             asks_all: execution.are_all(self.asked(config)),
             served_at_start: execution.startup.served.count_ones() >= config.serving(),

@@ -1,6 +1,6 @@
 //! One program on a node, with all processes that it starts.
 
-use crate::config::{NodeConfig, Rules};
+use crate::config::NodeConfig;
 use crate::output::{Line, Output};
 use misrule_kernel::Machine;
 use misrule_launch::Program;
@@ -35,7 +35,7 @@ const INHERITED_ENV: [&str; 10] = [
     "CLASSPATH",
     "PYENV_VERSION",
 ];
-const FIXED_ENV: [(&str, &str); 6] = [
+const FIXED_ENV: [(&str, &str); 8] = [
     // One thread runs at a time anyway, and waking a second costs several stops.
     ("GOMAXPROCS", "1"),
     // Go must not preempt a goroutine that only seems to run long because the tracer held its thread back.
@@ -45,8 +45,6 @@ const FIXED_ENV: [(&str, &str); 6] = [
     ("LANG", "C.UTF-8"),
     ("TZ", "UTC"),
     ("USER", "nobody"),
-];
-const ENV_OF_FULL_MACHINE: [(&str, &str); 2] = [
     // Python would write its caches to the node's disk, where a power loss can cut them short.
     ("PYTHONDONTWRITEBYTECODE", "1"),
     // The check for leaks needs `ptrace`, which the tracer has taken.
@@ -69,8 +67,6 @@ pub(crate) enum Ends {
     /// When all have ended, one has crashed, or the first has failed. A successful exit of the first does not
     /// count, because daemons fork and exit.
     AsDaemon,
-    /// The same, but a crash of another process is the first one's business.
-    AsScript,
     WithFirst,
     WithLast,
 }
@@ -144,18 +140,12 @@ fn is_shell(process: &Member) -> bool {
 }
 
 /// The command that starts a program on a node.
-pub(crate) fn command_of(
-    program: &Program,
-    config: &NodeConfig,
-    rules: Rules,
-    has_two_processors: bool,
-) -> Command {
+pub(crate) fn command_of(program: &Program, config: &NodeConfig, has_two_processors: bool) -> Command {
     let mut command = program.command(true);
     let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
     let directory = config.site.overlays.project().unwrap_or(Path::new("/"));
     command.env_clear().envs(kept).envs(FIXED_ENV).current_dir(directory).process_group(0);
-    command.envs(ENV_OF_FULL_MACHINE.into_iter().filter(|_| rules.has_full_machine));
-    let is_on_disk = rules.has_full_machine && config.site.overlays.project().is_none();
+    let is_on_disk = config.site.overlays.project().is_none();
     command.envs(is_on_disk.then_some((SHOWN_DIRECTORY, DATA)));
     command.envs(has_two_processors.then_some(("GOMAXPROCS", "2")));
     command.envs(config.env.iter().cloned());
@@ -357,7 +347,6 @@ impl Running {
         let failure = syscalls.status.filter(|status| *status != 0);
         let early = match self.ends {
             Ends::AsDaemon => syscalls.crashed.or(failure),
-            Ends::AsScript => failure,
             Ends::WithFirst => syscalls.status,
             Ends::WithLast => None,
         };

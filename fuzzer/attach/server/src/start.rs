@@ -67,15 +67,12 @@ impl Node {
         let me = cx.me();
         let seed = mix(cx.seed() ^ now.as_nanos() as u64 ^ u64::from(me)) as u32;
         let shared = Arc::new(Shared::none());
-        let rules = config.rules.kernel;
-        let setup = Setup { me, nodes: cx.nodes(), rules, disk: cx.disk(), shared, seed, now };
+        // A server halts at its crash point. Its client runs on until the step ends, and must get no error that
+        // a real machine would not give.
+        let setup = Setup { me, nodes: cx.nodes(), hides_crashes: true, disk: cx.disk(), shared, seed, now };
         let machine = Machine::new(setup, Box::new(NoRuntime));
         machine.with(State::serve_processes);
-        let clock = if cx.restarts() {
-            Clock::rebooted(cx.seed(), now, config.rules.reboot_keeps_counter)
-        } else {
-            Clock::new(cx.seed())
-        };
+        let clock = if cx.restarts() { Clock::rebooted(cx.seed(), now) } else { Clock::new(cx.seed()) };
         let clock =
             clock.unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}")));
         use_calendar(&machine, &clock);
@@ -167,13 +164,7 @@ impl NodeStep<'_> {
     pub(crate) fn next_preparation(&self) -> Option<Duration> {
         match self.execution.startup.stage {
             Stage::Ready => None,
-            Stage::Probing(node, time)
-                if node == self.node.me
-                    && time < Duration::MAX
-                    && self.config.rules.retries_probes_on_time =>
-            {
-                Some(time)
-            }
+            Stage::Probing(node, time) if node == self.node.me && time < Duration::MAX => Some(time),
             _ => Some(self.execution.now + RETRY.0),
         }
     }
@@ -277,11 +268,9 @@ impl NodeStep<'_> {
         } else if self.execution.startup.probes.len() > 1 {
             self.execution.startup.probes.remove(0);
             Stage::Probing(me, self.execution.now)
-        } else if self.config.rules.surveys_at_start {
+        } else {
             self.execution.startup.served = 1 << me;
             Stage::Surveying(self.execution.now + SURVEY_MAX)
-        } else {
-            self.after_probes()
         };
     }
 

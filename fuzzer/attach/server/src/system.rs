@@ -95,12 +95,7 @@ impl NodeStep<'_> {
         let me = self.node.me;
         let now = self.execution.now;
         for other in 0..self.cx.nodes() {
-            let learn = |state: &mut State| {
-                if self.config.rules.reboot_resets_at_once {
-                    return (state.resets_from(me), None);
-                }
-                (state.peer_restarted(me, now), state.deadline())
-            };
+            let learn = |state: &mut State| (state.peer_restarted(me, now), state.deadline());
             let (resets, deadline) = self.with_kernel(other, learn).unwrap_or_default();
             let due = &mut self.execution.record(other).due;
             *due = due.take().into_iter().chain(deadline).min();
@@ -178,7 +173,7 @@ impl NodeStep<'_> {
     /// Each link has its latency for the whole execution, so packets keep their order.
     fn latency(&self, to: NodeId) -> Duration {
         let seed = self.cx.seed();
-        let is_wide = self.config.rules.may_have_slow_links && Cluster::has_slow_links(seed);
+        let is_wide = Cluster::has_slow_links(seed);
         let ticks = 1 + mix(seed ^ u64::from(self.node.me) << 8 ^ u64::from(to)) % 2;
         TICK * ticks as u32 * if is_wide { 10 } else { 1 }
     }
@@ -203,7 +198,7 @@ impl NodeStep<'_> {
             digest,
             work: self.execution.work,
             busiest,
-            has_v3_rules: self.config.rules.tails_fix_draws,
+            has_v3_rules: false,
             is_parallel: Cluster::has_two_processors(self.cx.seed()),
             read: self.config.read_operation(),
             kill: self.config.entry.operations.len() as u8,

@@ -1,6 +1,5 @@
 //! `g-counter` and `pn-counter`: nodes add, and agree on the sum in the end.
 
-use crate::rules::Rules;
 use crate::{Entry, Invocation, Subject, WELL_FORMED, Workload, field, violated};
 use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
@@ -25,10 +24,7 @@ pub(crate) const ENTRY: Entry = Entry {
         ("sum-is-possible", "No node shows a sum that cannot come from what clients have asked for."),
         WELL_FORMED,
     ],
-    make: |settings| {
-        let subtracts_at_least_one = Rules::of(settings).subtracts_at_least_one;
-        Box::new(Counter { subtracts_at_least_one, ..Counter::default() })
-    },
+    make: |_| Box::new(Counter::default()),
     settings: Vec::new,
     subject: Subject::Other,
     converges: Some(READ),
@@ -83,7 +79,6 @@ impl Sums {
 
 #[derive(Clone, Default)]
 struct Counter {
-    subtracts_at_least_one: bool,
     /// The range of sums that a node may show at any time, since it may know only some of the deltas.
     least: i64,
     greatest: i64,
@@ -97,19 +92,15 @@ struct Counter {
 
 impl Counter {
     /// From -5 to 4, as in Maelstrom.
-    fn delta(&self, invocation: Invocation) -> i64 {
+    fn delta(invocation: Invocation) -> i64 {
         let argument = i64::from(invocation.argument);
-        if invocation.operation == ADD {
-            argument
-        } else {
-            -argument - i64::from(self.subtracts_at_least_one)
-        }
+        if invocation.operation == ADD { argument } else { -argument - 1 }
     }
 
     /// How many requests like this one are open.
     fn open(&mut self, invocation: Invocation) -> &mut usize {
         self.open_sums.take();
-        self.open.entry(self.delta(invocation)).or_default()
+        self.open.entry(Self::delta(invocation)).or_default()
     }
 }
 
@@ -118,7 +109,7 @@ impl Workload for Counter {
         if invocation.operation == READ {
             return Some(json!({ "type": "read" }));
         }
-        let delta = self.delta(invocation);
+        let delta = Self::delta(invocation);
         self.least += delta.min(0);
         self.greatest += delta.max(0);
         *self.open(invocation) += 1;
@@ -128,7 +119,7 @@ impl Workload for Counter {
     fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
         if invocation.operation != READ {
             *self.open(invocation) -= 1;
-            self.acknowledged += self.delta(invocation);
+            self.acknowledged += Self::delta(invocation);
             return Ok(Answer::Nothing);
         }
         let sum = field(invocation, reply, "value", Value::as_i64)?;

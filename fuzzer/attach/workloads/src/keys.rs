@@ -1,7 +1,6 @@
 //! The keys of logs and transactions. Each of a few slots holds a key, which is replaced after a number of
 //! writes. The values written to a key are increasing integers.
 
-use crate::rules::Rules;
 use misrule_models::stable_hash;
 use misrule_world::{Setting, Settings};
 
@@ -30,15 +29,13 @@ pub(crate) struct Keys {
     slots: Vec<Slot>,
     next: u32,
     writes_max: u64,
-    rules: Rules,
 }
 
 impl Keys {
     pub(crate) fn of(settings: &Settings) -> Self {
-        let rules = Rules::of(settings);
-        let count = if rules.replaces_keys { settings.integer("key-count") as u32 } else { 2 };
+        let count = settings.integer("key-count") as u32;
         let slots = (0..count).map(|key| Slot { key, writes: 0, last_value: 0 }).collect();
-        Self { slots, next: count, writes_max: settings.integer("max-writes-per-key"), rules }
+        Self { slots, next: count, writes_max: settings.integer("max-writes-per-key") }
     }
 
     pub(crate) fn in_use(&self) -> impl Iterator<Item = u32> {
@@ -55,14 +52,13 @@ impl Keys {
     pub(crate) fn write(&mut self, slot: u32, wanted: u32) -> (u32, u32) {
         let count = self.slots.len();
         let slot = &mut self.slots[slot as usize % count];
-        if self.rules.replaces_keys && (slot.writes == self.writes_max || slot.last_value == u32::MAX) {
+        if slot.writes == self.writes_max || slot.last_value == u32::MAX {
             *slot = Slot { key: self.next, writes: 0, last_value: 0 };
             self.next += 1;
         }
-        let next = slot.last_value.saturating_add(1);
-        let value = if !self.rules.values_increase && wanted > 0 { wanted } else { wanted.max(next) };
-        (slot.writes, slot.last_value) = (slot.writes + 1, slot.last_value.max(value));
-        (slot.key, value)
+        slot.writes += 1;
+        slot.last_value = wanted.max(slot.last_value + 1);
+        (slot.key, slot.last_value)
     }
 }
 

@@ -14,7 +14,6 @@ mod lin_kv;
 mod mutex;
 mod none;
 mod queue;
-mod rules;
 mod set;
 mod settings;
 mod topology;
@@ -38,8 +37,7 @@ pub struct Entry {
     pub operations: &'static [Operation],
     /// The name and the description of each property that the workload checks.
     pub properties: &'static [(&'static str, &'static str)],
-    /// Creates the state for one execution. The settings must include `rules`, and for `broadcast` also
-    /// `names`.
+    /// Creates the state for one execution. For `broadcast`, the settings must include `names`.
     pub make: fn(&Settings) -> Box<dyn Workload>,
     /// The settings that not all workloads have.
     pub settings: fn() -> Vec<Setting>,

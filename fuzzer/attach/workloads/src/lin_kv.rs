@@ -1,6 +1,5 @@
 //! `lin-kv`: a key-value store that behaves like one copy. Histories are checked by `misrule-history`.
 
-use crate::rules::Rules;
 use crate::{Entry, Invocation, Subject, WELL_FORMED, Workload, malformed, violated};
 use misrule_world::{Answer, Argument, Keyed, KeyedValues, Operation, Violation};
 use serde_json::{Value, json};
@@ -29,16 +28,14 @@ pub(crate) const ENTRY: Entry = Entry {
         operation("cas", KeyedValues::FromTo),
     ],
     properties: &[COMPARES, WELL_FORMED],
-    make: |settings| Box::new(LinKv { rules: Rules::of(settings) }),
+    make: |_| Box::new(LinKv),
     settings: Vec::new,
     subject: Subject::Registers,
     converges: None,
 };
 
 #[derive(Clone)]
-struct LinKv {
-    rules: Rules,
-}
+struct LinKv;
 
 /// Whether the request is a `cas` from 0, which nobody writes. In the history 0 means an absent key, and the
 /// protocol cannot compare with that.
@@ -51,7 +48,6 @@ impl Workload for LinKv {
         let Keyed { key, from, value } = Keyed::of(invocation.argument);
         match invocation.operation {
             GET => Some(json!({ "type": "read", "key": key })),
-            CAS if from == 0 && !self.rules.sends_cas_from_zero => None,
             CAS => Some(json!({ "type": "cas", "key": key, "from": from, "to": value })),
             _ => Some(json!({ "type": "write", "key": key, "value": value })),
         }

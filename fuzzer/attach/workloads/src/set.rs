@@ -1,9 +1,8 @@
 //! `broadcast` and `g-set`: an element that is added at one node eventually reaches all nodes.
 
-use crate::rules::Rules;
 use crate::topology::{self, Topology};
 use crate::{Entry, Invocation, Subject, WELL_FORMED, Workload, field, list, malformed, violated};
-use misrule_world::{Answer, Argument, NodeId, Operation, Settings, Violation};
+use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -55,7 +54,7 @@ pub(crate) const BROADCAST: Entry = Entry {
         (MESSAGES.property, "A node shows only messages that a client has broadcast."),
         WELL_FORMED,
     ],
-    make: |settings| Box::new(Set::new(&MESSAGES, Some(Topology::of(settings)), settings)),
+    make: |settings| Box::new(Set::new(&MESSAGES, Some(Topology::of(settings)))),
     settings: || vec![topology::setting()],
     subject: Subject::Other,
     converges: Some(READ),
@@ -67,7 +66,7 @@ pub(crate) const GROWING: Entry = Entry {
                 told is added.",
     operations: &operations(&ELEMENTS),
     properties: &[(ELEMENTS.property, "A node shows only elements that a client has added."), WELL_FORMED],
-    make: |settings| Box::new(Set::new(&ELEMENTS, None, settings)),
+    make: |_| Box::new(Set::new(&ELEMENTS, None)),
     settings: Vec::new,
     subject: Subject::Other,
     converges: Some(READ),
@@ -77,7 +76,6 @@ pub(crate) const GROWING: Entry = Entry {
 struct Set {
     words: &'static Words,
     topology: Option<Topology>,
-    allows_repeats: bool,
     requested: BTreeSet<u32>,
     /// The elements that all nodes must have in the end: those that were acknowledged, or that some node has
     /// shown.
@@ -87,10 +85,9 @@ struct Set {
 }
 
 impl Set {
-    fn new(words: &'static Words, topology: Option<Topology>, settings: &Settings) -> Self {
+    fn new(words: &'static Words, topology: Option<Topology>) -> Self {
         let (requested, known, shown) = Default::default();
-        let allows_repeats = Rules::of(settings).allows_repeats;
-        Self { words, topology, allows_repeats, requested, known, shown }
+        Self { words, topology, requested, known, shown }
     }
 }
 
@@ -117,9 +114,8 @@ impl Workload for Set {
                 let text = format!("{} shows {number}, which nobody has {added}", invocation.node_name());
                 return Err(violated(property, text));
             }
-            if !shown.insert(number) && !self.allows_repeats {
-                return Err(violated(property, format!("{} shows {number} twice", invocation.node_name())));
-            }
+            // As in Maelstrom, a node may show an element twice.
+            shown.insert(number);
         }
         let count = shown.len() as u32;
         self.known.extend(&shown);

@@ -1,6 +1,5 @@
 //! The neighbors that `broadcast` suggests to each node, in Maelstrom's order.
 
-use crate::rules::Rules;
 use crate::settings::numbering;
 use misrule_world::{NodeId, Numbering, Setting, Settings};
 use serde_json::Value;
@@ -23,7 +22,6 @@ enum Shape {
 pub(crate) struct Topology {
     shape: Shape,
     names: Numbering,
-    is_sorted: bool,
 }
 
 impl Topology {
@@ -36,11 +34,7 @@ impl Topology {
             "tree4" => Shape::Tree(4),
             _ => Shape::Tree(2),
         };
-        Self {
-            shape,
-            names: numbering(settings),
-            is_sorted: !Rules::of(settings).orders_neighbors_as_maelstrom,
-        }
+        Self { shape, names: numbering(settings) }
     }
 
     fn neighbors(self, node: i32, nodes: i32) -> Vec<i32> {
@@ -58,9 +52,6 @@ impl Topology {
                 .collect(),
         };
         near.retain(|other| *other != node && (0..nodes).contains(other));
-        if self.is_sorted {
-            near.sort_unstable();
-        }
         near
     }
 

@@ -13,7 +13,6 @@ pub const BYTES_MAX: usize = 64 << 20;
 
 /// What makes one start of a program differ from another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a behavior of its own")]
 pub struct Identity {
     /// Decides its random bytes.
     pub seed: u64,
@@ -21,18 +20,13 @@ pub struct Identity {
     pub number: u32,
     /// Whether its steps list their [calls](Stepped::calls). That is slow.
     pub lists_calls: bool,
-    /// Whether polling threads are woken every [`POLL_INTERVAL`], without backoff. Old schedules depend on
-    /// that.
+    /// Whether polling threads are woken every [`POLL_INTERVAL`], without backoff. A program may measure
+    /// time by counting its sleeps.
     pub polls_steadily: bool,
     /// Whether a thread of a Go server yields where the runtime spins without a system call. Set it if
     /// `GOMAXPROCS` is above 1, or a garbage collection may end in [`Inexact::Spin`]. It changes the order of
     /// threads.
     pub yields_in_spins: bool,
-    /// Whether `gettimeofday` and `time` stop as seldom as `clock_gettime`. It changes the order of threads.
-    pub reads_date_quickly: bool,
-    /// Whether a futex in shared memory wakes only its own waiters in other processes, and no more than
-    /// asked.
-    pub shares_futexes_exactly: bool,
 }
 
 /// All that programs can learn from a clock at one moment.

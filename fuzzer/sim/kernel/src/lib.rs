@@ -12,4 +12,4 @@ mod state;
 
 pub use disorder::Disorder;
 pub use machine::{Hooks, Machine, Stuck};
-pub use state::{Errno, Rules, Setup, State, files, net};
+pub use state::{Errno, Setup, State, files, net};

@@ -4,7 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use misrule_kernel::files::{FileType, Follow, Listed, Location, Lookup, Mode, Shared, list_disk};
-use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
+use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
 use misrule_world::{
     BootError, Checker, Choice, Context, Contract, Fields, Input, Keep, Report, Run, Seen, System,
     Vocabulary, Watch, World,
@@ -47,7 +47,7 @@ impl System for Writer {
         let setup = Setup {
             me: 0,
             nodes: 1,
-            rules: Rules::V3,
+            hides_crashes: true,
             disk: cx.disk(),
             shared,
             seed: 1,

@@ -31,9 +31,6 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn io_setup(&mut self, call: &mut Call<'_>, events: u32, out: Address) -> Result {
-        if !self.site.is_full {
-            return self.fail_as_unavailable(call.name.to_string(), libc::ENOSYS);
-        }
         if events == 0 || call.array(out)? != [0; 8] {
             return fail(EINVAL);
         }
@@ -137,7 +134,7 @@ impl SimulatedSyscalls {
             let one = call.put(&1_u64.to_le_bytes())?;
             call.try_real(Sysno::write, &[field!(request, libc::iocb, aio_resfd).into(), one, 8])?;
         }
-        call.tracee.spend(self.write_time);
+        call.tracee.spend(crate::state::WRITE_TIME);
         call.tracee.notify_change();
         Ok(None)
     }

@@ -182,7 +182,7 @@ impl SimulatedSyscalls {
         let location = match self.follow_with(call, at, path, intent, flags & !libc::AT_EACCESS)? {
             Found::Real(real) if wanted & W_OK == 0 || is_sink(&real.path) => return real.leave(call),
             Found::Real(real) if self.is_overlaid_directory(&real.path) => return DONE,
-            Found::Real(real) if self.site.is_full && is_of_terminal(&real.path) => return DONE,
+            Found::Real(real) if is_of_terminal(&real.path) => return DONE,
             Found::Synthetic(_, Entry::Terminal) if wanted & X_OK != 0 => return fail(libc::EACCES),
             Found::Synthetic(_, Entry::Terminal) => return DONE,
             Found::Synthetic(..) | Found::Open(_) if wanted & W_OK == 0 => return DONE,
@@ -306,7 +306,7 @@ impl SimulatedSyscalls {
         if [user, group].iter().any(|id| ![NOBODY, u32::MAX].contains(id)) {
             self.unavailable.insert("chown to another user".to_owned());
         }
-        if user == 0 && self.site.is_full { fail(libc::EPERM) } else { DONE }
+        if user == 0 { fail(libc::EPERM) } else { DONE }
     }
 
     pub(crate) fn utime(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {

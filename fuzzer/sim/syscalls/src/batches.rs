@@ -22,7 +22,7 @@ impl SimulatedSyscalls {
         flags: c_int,
         transfer: impl Fn(&mut Self, &mut Call<'_>, Address, c_int) -> Result,
     ) -> Result {
-        let length = if self.site.is_full { length.min(libc::UIO_MAXIOV as u32) as usize } else { 1 };
+        let length = length.min(libc::UIO_MAXIOV as u32) as usize;
         for done in 0..length {
             let header = headers.wrapping_add((done * size_of::<mmsghdr>()) as u64);
             match transfer(self, call, header, if done == 0 { flags } else { flags | MSG_DONTWAIT }) {
@@ -53,14 +53,13 @@ impl SimulatedSyscalls {
                 })
             }
             Socket::Netlink(_) => fail(EOPNOTSUPP),
-            Socket::Unix if self.site.is_full => {
+            Socket::Unix => {
                 let is_stream = crate::unix::type_of(call, number)? == libc::SOCK_STREAM;
                 let length = if is_stream { length.min(1) } else { length };
                 self.batch(call, headers, length, flags, |it, call, at, flags| {
                     it.send_one(call, number, at, flags)
                 })
             }
-            Socket::Unix => self.fail_as_unavailable("sendmmsg on a Unix socket".to_owned(), libc::ENOSYS),
         }
     }
 
@@ -89,9 +88,7 @@ impl SimulatedSyscalls {
         timeout: Address,
     ) -> Result {
         // Linux looks at the timeout only between two messages.
-        if self.site.is_full {
-            Timeout::Timespec(timeout).deadline(call)?;
-        }
+        Timeout::Timespec(timeout).deadline(call)?;
         match self.find_socket(call, number)? {
             Socket::Internet(fd) => {
                 // A pending error would be lost if a later message took it.

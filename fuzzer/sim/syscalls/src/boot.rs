@@ -52,8 +52,8 @@ pub(crate) struct Binding {
     /// The address as `getsockname` returns it.
     pub(crate) address: Vec<u8>,
     pub(crate) program: u32,
-    /// The type of the socket, on a full machine.
-    pub(crate) kind: Option<c_int>,
+    /// The type of the socket.
+    pub(crate) kind: c_int,
 }
 
 /// Each name of the node stands for a real abstract name, which ends in a number.

@@ -102,7 +102,7 @@ impl SimulatedSyscalls {
                     return self.fail_as_unavailable("sendfile to standard output".to_owned(), EINVAL);
                 }
                 let is_socket = fs::metadata(real_path(call, to)).is_ok_and(|it| it.file_type().is_socket());
-                (if is_socket && self.site.is_full { Sink::Unix(to) } else { Sink::Real(to) }, wait)
+                (if is_socket { Sink::Unix(to) } else { Sink::Real(to) }, wait)
             }
         };
         let outcome = if matches!(sink, Sink::Fifo(_)) || is_real_pipe(call, to) {
@@ -111,7 +111,7 @@ impl SimulatedSyscalls {
             self.copy_all(call, &source, position, sink, length, wait)
         }?;
         // Linux writes the position back even if it has copied nothing.
-        if let Some(start) = start.filter(|_| self.site.is_full && outcome == Outcome::Return(0)) {
+        if let Some(start) = start.filter(|_| outcome == Outcome::Return(0)) {
             call.write(position, &start.to_le_bytes())?;
         }
         Ok(outcome)

@@ -88,18 +88,17 @@ impl SimulatedSyscalls {
         command: c_int,
         argument: u64,
     ) -> Result {
-        if self.site.is_full && matches!(command, F_DUPFD_QUERY | F_CREATED_QUERY) {
+        if matches!(command, F_DUPFD_QUERY | F_CREATED_QUERY) {
             return self.query(call, number, command, argument as c_int);
         }
         let Some((fd, _)) = self.find(call, number) else {
-            if self.site.is_full && matches!(command, libc::F_GETOWN | F_GETOWN_EX | F_SETOWN_EX) {
+            if matches!(command, libc::F_GETOWN | F_GETOWN_EX | F_SETOWN_EX) {
                 return self.control_owner(call, command, argument);
             }
             let is_for_tracer = matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW | libc::F_SETOWN);
             return Ok(if is_for_tracer { Outcome::Unhandled } else { Outcome::Pass });
         };
-        if self.site.is_full && matches!(command, libc::F_GETOWN | libc::F_SETOWN | F_GETOWN_EX | F_SETOWN_EX)
-        {
+        if matches!(command, libc::F_GETOWN | libc::F_SETOWN | F_GETOWN_EX | F_SETOWN_EX) {
             return self.control_own_owner(call, fd, command, argument);
         }
         let value = argument as c_int;
@@ -151,7 +150,7 @@ impl SimulatedSyscalls {
         request: u32,
         argument: Address,
     ) -> Result {
-        let asks_for_mark = u64::from(request) == SIOCATMARK && self.site.is_full;
+        let asks_for_mark = u64::from(request) == SIOCATMARK;
         if request >> 8 == SOCK_IOC_TYPE && !asks_for_mark {
             return self.control_network(call, number, request, argument);
         }

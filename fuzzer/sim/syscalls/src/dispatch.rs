@@ -2,33 +2,23 @@
 
 use crate::arguments::Function;
 use crate::call::{Call, DONE, Error, Result};
-use crate::state::{Kind, SimulatedSyscalls};
+use crate::state::{Kind, SimulatedSyscalls, WRITE_TIME};
 use crate::validity;
 use libc::c_int;
 use misrule_tracer::Outcome;
 use syscalls::Sysno;
 
 /// A row `name` sends that call to the method of the same name, and `one | other => method` names the method.
-/// [`Function`] gives the method its arguments. The calls after the `;` end an execution before
-/// `rules=5`, so that stored schedules keep their verdicts.
+/// [`Function`] gives the method its arguments.
 macro_rules! dispatch {
     (@method $method:ident $($call:ident)?) => { Self::$method };
-    (
-        $($name:ident $(| $other:ident)* $(=> $method:ident)?,)*;
-        $($full:ident $(| $full_other:ident)* $(=> $full_method:ident)?,)*
-    ) => {
-        fn needs_full_machine(name: Sysno) -> bool {
-            matches!(name, $(Sysno::$full $(| Sysno::$full_other)*)|*)
-        }
+    ($($name:ident $(| $other:ident)* $(=> $method:ident)?,)*) => {
 
         impl SimulatedSyscalls {
             fn dispatch(&mut self, call: &mut Call<'_>) -> Result {
                 match call.name {
                     $(Sysno::$name $(| Sysno::$other)* => {
                         dispatch!(@method $($method)? $name).apply(self, call)
-                    })*
-                    $(Sysno::$full $(| Sysno::$full_other)* => {
-                        dispatch!(@method $($full_method)? $full).apply(self, call)
                     })*
                     _ if call.tracee.is_known() => Ok(Outcome::Unhandled),
                     _ => Err(Error::Unsupported("this call")),
@@ -68,7 +58,7 @@ dispatch! {
     name_to_handle_at, cachestat,
 
     // Watches.
-    inotify_init, inotify_init1,
+    inotify_init, inotify_init1, inotify_add_watch, inotify_rm_watch,
 
     // Sockets.
     socket, bind, listen, accept, accept4, connect, shutdown,
@@ -80,7 +70,7 @@ dispatch! {
     poll, ppoll, select, pselect6,
 
     // System V.
-    shmget, shmat, shmdt, shmctl,
+    shmget, shmat, shmdt, shmctl, semget, semop, semtimedop, semctl, msgget, msgsnd, msgrcv, msgctl,
 
     // The machine and the process.
     clone => clone_apart,
@@ -91,16 +81,11 @@ dispatch! {
     mlock | mlock2 | munlock => lock_memory,
     mlockall, munlockall, pidfd_send_signal,
     setgroups | mbind | set_mempolicy | ioprio_set => tune,
-    sched_setscheduler, futex_waitv,
+    personality, unshare,
+    sched_setscheduler | futex_waitv | ptrace => leave_to_tracer,
 
     // Programs expect that a kernel lacks these.
-    perf_event_open | io_uring_setup | fanotify_init => lack_in_kernel,
-    ;
-
-    // Only on a full machine.
-    inotify_add_watch, inotify_rm_watch, personality, unshare, ptrace,
-    semget, semop, semtimedop, semctl, msgget, msgsnd, msgrcv, msgctl,
-    memfd_secret => lack_in_kernel,
+    perf_event_open | io_uring_setup | fanotify_init | memfd_secret => lack_in_kernel,
 
     // Programs expect that a container forbids these.
     userfaultfd | bpf | setns | open_by_handle_at => forbid,
@@ -113,12 +98,6 @@ impl SimulatedSyscalls {
             self.abandon_wait(call.thread);
             self.let_descriptor_go(call.thread);
         }
-        if !self.site.is_full && needs_full_machine(call.name) {
-            return Err(Error::Unsupported("this call"));
-        }
-        if self.site.is_full {
-            validity::check_on_full_machine(call)?;
-        }
         validity::check(call)?;
         self.watch_new_process(call)?;
         let outcome = self.dispatch(call);
@@ -128,7 +107,7 @@ impl SimulatedSyscalls {
         if matches!(outcome, Outcome::Return(0..)) {
             self.trim_page_table(call)?;
             if self.writes_or_syncs(call) {
-                call.tracee.spend(self.write_time);
+                call.tracee.spend(WRITE_TIME);
             }
         }
         Ok(outcome)
@@ -149,7 +128,7 @@ impl SimulatedSyscalls {
         DONE
     }
 
-    /// Only a call with `CLONE_UNTRACED` stops, and on a full machine one that makes a namespace.
+    /// Only a call with `CLONE_UNTRACED` stops, or one that makes a namespace.
     fn clone_apart(&mut self, _: &mut Call<'_>, flags: c_int) -> Result {
         if flags & libc::CLONE_UNTRACED == 0 {
             return self.fail_as_unavailable("namespaces".to_owned(), libc::EPERM);
@@ -167,16 +146,7 @@ impl SimulatedSyscalls {
         self.fail_as_unavailable(call.name.to_string(), libc::EPERM)
     }
 
-    /// The tracer checks the arguments, on a full machine.
-    fn sched_setscheduler(&mut self, _: &mut Call<'_>) -> Result {
-        if self.site.is_full { Ok(Outcome::Unhandled) } else { DONE }
-    }
-
-    fn ptrace(&mut self, _: &mut Call<'_>) -> Result {
+    fn leave_to_tracer(&mut self, _: &mut Call<'_>) -> Result {
         Ok(Outcome::Unhandled)
-    }
-
-    fn futex_waitv(&mut self, call: &mut Call<'_>) -> Result {
-        if self.site.is_full { Ok(Outcome::Unhandled) } else { self.lack_in_kernel(call) }
     }
 }

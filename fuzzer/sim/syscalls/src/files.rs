@@ -2,7 +2,7 @@
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::file_state::{LENGTH_MAX, OpenFile};
-use crate::notices::{DN_MULTISHOT, F_GETSIG, F_SETSIG};
+use crate::notices::{F_GETSIG, F_SETSIG};
 use crate::state::{Kind, Listing, SimulatedSyscalls};
 use crate::status;
 use libc::{
@@ -112,19 +112,13 @@ impl SimulatedSyscalls {
             libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ if !is_fifo => fail(EBADF),
             libc::F_GETPIPE_SZ => Ok(count(capacity)),
             libc::F_SETPIPE_SZ if value as usize <= capacity => Ok(count(capacity)),
-            libc::F_GETLEASE | libc::F_SETLEASE | libc::F_NOTIFY | F_GETSIG | F_SETSIG
-                if self.site.is_full =>
-            {
+            libc::F_GETLEASE | libc::F_SETLEASE | libc::F_NOTIFY | F_GETSIG | F_SETSIG => {
                 self.control_notice(call, file, command, value)
             }
-            libc::F_GETLEASE => Ok(count(libc::F_UNLCK as usize)),
-            libc::F_GETOWN | libc::F_SETOWN => Ok(Outcome::Pass),
             libc::F_GET_SEALS | libc::F_ADD_SEALS => fail(EINVAL),
             // The disk ignores hints about the lifetime of data.
             F_GET_RW_HINT => call.write(argument, &0u64.to_le_bytes()).and(DONE),
             F_SET_RW_HINT => DONE,
-            // It asks for no event.
-            libc::F_NOTIFY if value & !DN_MULTISHOT == 0 => DONE,
             _ => self.fail_as_unavailable(format!("fcntl(_, {command})"), EINVAL),
         }
     }
@@ -301,7 +295,7 @@ impl SimulatedSyscalls {
 
     /// A hint has no effect. `sync_file_range` makes nothing durable either.
     pub(crate) fn advise(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
-        let reads_ahead = call.name == Sysno::readahead && self.site.is_full;
+        let reads_ahead = call.name == Sysno::readahead;
         match self.usable_file(call, number)? {
             Some(file) if reads_ahead && !file.mode.reads => fail(EBADF),
             Some(file) if reads_ahead && file.file_type != FileType::Regular => fail(EINVAL),

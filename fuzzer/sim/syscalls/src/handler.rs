@@ -4,7 +4,6 @@ use crate::call::{Call, Error};
 use crate::locked_memory::Locked;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::c_int;
-use misrule_kernel::State;
 use misrule_tracer::{Memory, Outcome, StoppedThread, Syscall, SyscallHandler};
 use misrule_world::DiskHandle;
 use std::any::Any;
@@ -71,10 +70,6 @@ impl SyscallHandler for SimulatedSyscalls {
         fd.is_some_and(|fd| self.open[fd].kind != Kind::Epoll)
     }
 
-    fn is_full(&self) -> bool {
-        self.site.is_full
-    }
-
     fn interrupted(&mut self, thread: u32, memory: Memory) -> Option<i64> {
         self.interrupt_ipc(thread, memory)
     }
@@ -85,9 +80,6 @@ impl SyscallHandler for SimulatedSyscalls {
 
     fn loaded(&mut self, process: u32, memory: Memory) {
         self.first.get_or_insert(process);
-        if self.site.is_full {
-            self.machine.with(State::complete_network);
-        }
         self.leave_ipc(process);
         self.detach_segments(process);
         self.process(process).locked = Locked::default();

@@ -28,9 +28,6 @@ impl SimulatedSyscalls {
         mount: Address,
         flags: c_int,
     ) -> Result {
-        if !self.site.is_full {
-            return self.fail_as_unavailable(call.name.to_string(), libc::EOPNOTSUPP);
-        }
         let either = if flags & AT_HANDLE_CONNECTABLE == 0 { AT_HANDLE_FID | AT_EMPTY_PATH } else { 0 };
         if flags & !(AT_SYMLINK_FOLLOW | AT_HANDLE_CONNECTABLE | either) != 0 {
             return fail(EINVAL);
@@ -67,7 +64,7 @@ impl SimulatedSyscalls {
         out: Address,
         flags: u32,
     ) -> Result {
-        let file = if self.site.is_full { self.usable_file(call, number)? } else { None };
+        let file = self.usable_file(call, number)?;
         let Some(file) = file.filter(|file| file.file_type == FileType::Regular) else {
             return self.fail_as_unavailable(call.name.to_string(), libc::ENOSYS);
         };

@@ -111,7 +111,7 @@ impl SimulatedSyscalls {
         info: Address,
         flags: u32,
     ) -> Result {
-        let Some((fd, Kind::Synthetic)) = self.find(call, number).filter(|_| self.site.is_full) else {
+        let Some((fd, Kind::Synthetic)) = self.find(call, number) else {
             return Ok(Outcome::Unhandled);
         };
         let name = self.open[&fd].listing.path.strip_prefix("/proc").ok().and_then(|name| name.to_str());

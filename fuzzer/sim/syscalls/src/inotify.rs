@@ -23,9 +23,6 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn inotify_init1(&mut self, call: &mut Call<'_>, flags: c_int) -> Result {
-        if !self.site.is_full {
-            return self.fail_as_unavailable(call.name.to_string(), libc::ENOSYS);
-        }
         if flags & !(libc::IN_CLOEXEC | libc::IN_NONBLOCK) != 0 {
             return fail(EINVAL);
         }

@@ -70,12 +70,11 @@ impl SimulatedSyscalls {
             unreachable!("the address has the family that was asked for")
         };
         let [.., host] = ip.octets();
-        let multicasts = if self.site.is_full { libc::IFF_MULTICAST } else { 0 };
         let ethernet = Interface {
             index: 2,
             name: b"eth0\0",
             kind: libc::ARPHRD_ETHER,
-            flags: IFF_UP | IFF_RUNNING | libc::IFF_BROADCAST | multicasts,
+            flags: IFF_UP | IFF_RUNNING | libc::IFF_BROADCAST | libc::IFF_MULTICAST,
             hardware: [2, 0, 0, 0, 0, host],
             ip,
             prefix: 24,

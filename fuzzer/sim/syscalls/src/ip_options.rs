@@ -1,4 +1,4 @@
-//! The socket options that only a full machine has: those of multicast, urgent data and the queue of errors.
+//! The socket options of multicast, urgent data and the queue of errors.
 
 use crate::call::{Error, Result, fail};
 use crate::layout;
@@ -139,9 +139,6 @@ impl SimulatedSyscalls {
 
     /// `None` if the option is none of these.
     pub(crate) fn ip_option(&self, fd: Fd, option @ (level, _): Name) -> Result<Option<c_int>> {
-        if !self.site.is_full {
-            return Ok(None);
-        }
         if !self.has_level(fd, level)? {
             return fail(if self.kind_of(fd)?.1 == Family::V4 {
                 libc::EOPNOTSUPP

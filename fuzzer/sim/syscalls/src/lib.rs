@@ -5,7 +5,7 @@
 //! descriptors, and closes them at `execve`. Pipes and Unix sockets are real. So are the files outside
 //! [`DATA`] and `/tmp`, which can only be read. [`Overlays`] let programs add files to some real directories.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(misrule_portable)))]
 #![expect(
     clippy::cast_sign_loss,
     clippy::cast_possible_wrap,

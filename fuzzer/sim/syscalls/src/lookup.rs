@@ -165,7 +165,7 @@ impl SimulatedSyscalls {
 
     /// Fails if `at` is a real descriptor, and no directory.
     fn check_start(&self, call: &Call<'_>, at: c_int) -> Result<()> {
-        let is_real = self.site.is_full && at != AT_FDCWD && self.find(call, at).is_none();
+        let is_real = at != AT_FDCWD && self.find(call, at).is_none();
         if is_real && !Path::new(&call.memory.entry(format_args!("fd/{at}"))).is_dir() {
             return fail(libc::ENOTDIR);
         }
@@ -244,7 +244,7 @@ impl SimulatedSyscalls {
         if given.as_os_str().is_empty() {
             return fail(ENOENT);
         }
-        if self.site.is_full && position.is_some() && given.as_os_str().len() >= libc::PATH_MAX as usize {
+        if position.is_some() && given.as_os_str().len() >= libc::PATH_MAX as usize {
             return fail(libc::ENAMETOOLONG);
         }
         let start = if given.is_absolute() { Start::Path(PathBuf::new()) } else { self.start(call, at)? };
@@ -339,7 +339,7 @@ impl SimulatedSyscalls {
             let entry = match intent {
                 Intent::Read => self.entry_at(call, &path, Purpose::Open)?,
                 Intent::Inspect => self.entry_at(call, &path, Purpose::Inspect)?,
-                Intent::Change if self.site.is_full && terminals::is_below_directory(&path) => {
+                Intent::Change if terminals::is_below_directory(&path) => {
                     self.entry_at(call, &path, Purpose::Inspect)?
                 }
                 Intent::Change => Entry::Real,

@@ -32,8 +32,8 @@ enum Direction {
 }
 
 impl Message {
-    fn to_send(call: &Call<'_>, header: Address, flags: c_int, is_full: bool) -> Result<Self> {
-        let bytes = read_header(call, header, is_full)?;
+    fn to_send(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
+        let bytes = read_header(call, header)?;
         let direction = Direction::Send {
             to: field!(bytes, msghdr, msg_name),
             length: field!(bytes, msghdr, msg_namelen),
@@ -41,8 +41,8 @@ impl Message {
         Ok(Self { buffer: Self::buffer(call, &bytes)?, flags, direction })
     }
 
-    fn to_receive(call: &Call<'_>, header: Address, flags: c_int, is_full: bool) -> Result<Self> {
-        let bytes = read_header(call, header, is_full)?;
+    fn to_receive(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
+        let bytes = read_header(call, header)?;
         let direction = Direction::Receive {
             from: field!(bytes, msghdr, msg_name),
             length_at: address_of!(header, msghdr, msg_namelen),
@@ -56,14 +56,13 @@ impl Message {
     }
 }
 
-/// Reads a `msghdr`. Only a full machine checks that its lengths are in range.
-fn read_header(call: &Call<'_>, header: Address, is_full: bool) -> Result<Vec<u8>> {
+/// Reads a `msghdr`.
+fn read_header(call: &Call<'_>, header: Address) -> Result<Vec<u8>> {
     let bytes = call.record::<msghdr>(header)?;
-    if is_full && field!(bytes, msghdr, msg_name) != 0 && field!(bytes, msghdr, msg_namelen).cast_signed() < 0
-    {
+    if field!(bytes, msghdr, msg_name) != 0 && field!(bytes, msghdr, msg_namelen).cast_signed() < 0 {
         return fail(libc::EINVAL);
     }
-    if is_full && field!(bytes, msghdr, msg_iovlen) > libc::UIO_MAXIOV as usize {
+    if field!(bytes, msghdr, msg_iovlen) > libc::UIO_MAXIOV as usize {
         return fail(libc::EMSGSIZE);
     }
     Ok(bytes)
@@ -84,7 +83,7 @@ impl SimulatedSyscalls {
             Message { buffer: Buffer::at(bytes, size), flags, direction: Direction::Send { to, length } };
         let is_too_long = to != 0 && length as usize > size_of::<libc::sockaddr_storage>();
         match self.find_socket(call, number)? {
-            Socket::Internet(_) if is_too_long && self.site.is_full => fail(libc::EINVAL),
+            Socket::Internet(_) if is_too_long => fail(libc::EINVAL),
             Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
             Socket::Unix => self.sendto_unix(call, to, length),
         }
@@ -99,11 +98,11 @@ impl SimulatedSyscalls {
     ) -> Result {
         match self.find_socket(call, number)? {
             Socket::Internet(fd) if has_control(call, header)? && !self.is_stream(fd) => {
-                let message = Message::to_send(call, header, flags, self.site.is_full)?;
+                let message = Message::to_send(call, header, flags)?;
                 self.with_control(call, fd, header, |own, call| own.exchange(call, fd, message))
             }
             Socket::Internet(fd) | Socket::Netlink(fd) => {
-                self.exchange(call, fd, Message::to_send(call, header, flags, self.site.is_full)?)
+                self.exchange(call, fd, Message::to_send(call, header, flags)?)
             }
             Socket::Unix => self.sendmsg_unix(call, number, header, flags),
         }
@@ -137,7 +136,7 @@ impl SimulatedSyscalls {
     ) -> Result {
         match self.find_socket(call, number)? {
             Socket::Internet(fd) | Socket::Netlink(fd) => {
-                self.exchange(call, fd, Message::to_receive(call, header, flags, self.site.is_full)?)
+                self.exchange(call, fd, Message::to_receive(call, header, flags)?)
             }
             Socket::Unix => self.recvmsg_unix(call, header, flags),
         }
@@ -166,7 +165,7 @@ impl SimulatedSyscalls {
             return self.receive_error(call, fd, from, length_at, header);
         }
         // UDP has no urgent data.
-        if message.flags & MSG_OOB != 0 && self.site.is_full {
+        if message.flags & MSG_OOB != 0 {
             match (sends, self.is_stream(fd)) {
                 (true, true) => {}
                 (true, false) => return fail(EOPNOTSUPP),
@@ -276,21 +275,21 @@ impl SimulatedSyscalls {
         if self.open[&fd].kind == Kind::Netlink {
             return Ok((self.answer_netlink(call, fd, bytes)?, false));
         }
-        if message.flags & libc::MSG_MORE != 0 && self.site.is_full && !self.is_stream(fd) {
+        if message.flags & libc::MSG_MORE != 0 && !self.is_stream(fd) {
             return Err(Error::Unsupported("`MSG_MORE` on UDP"));
         }
         let to = match (to, length) {
             (0, _) | (_, 0) => None,
             // TCP ignores the address, whatever its family.
-            _ if self.site.is_full && self.is_stream(fd) && message.flags & libc::MSG_FASTOPEN == 0 => {
+            _ if self.is_stream(fd) && message.flags & libc::MSG_FASTOPEN == 0 => {
                 call.bytes(to, length as usize).map(|_| None)?
             }
             _ => Some(address_at(call, to, length)?),
         };
-        if message.flags & MSG_OOB != 0 && self.site.is_full {
+        if message.flags & MSG_OOB != 0 {
             return Ok((self.send_urgent(fd, bytes)?, self.open[&fd].blocks));
         }
-        if self.site.is_full && is_query(bytes) && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
+        if is_query(bytes) && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
             return Ok((bytes.len(), false));
         }
         let sent = self.on_socket(fd, OnSocket::Send { bytes, to, flags: message.flags })?;

@@ -114,7 +114,7 @@ impl SimulatedSyscalls {
             }
             _ => Vec::new(),
         };
-        if kind == libc::RTM_GETADDR && family != libc::AF_INET && self.site.is_full {
+        if kind == libc::RTM_GETADDR && family != libc::AF_INET {
             let [loopback, _] = self.interfaces();
             replies.push(loopback_of_ipv6(&loopback));
         }

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 pub(crate) const F_SETSIG: c_int = 10;
 pub(crate) const F_GETSIG: c_int = 11;
-pub(crate) const DN_MULTISHOT: c_int = 1 << 31;
+const DN_MULTISHOT: c_int = 1 << 31;
 const DN_RENAME: c_int = 0x10;
 /// The other events of `F_NOTIFY`, each with those of inotify that it stands for.
 const EVENTS: [(c_int, u32); 5] = [

@@ -14,15 +14,14 @@ use misrule_kernel::files::{FileType, Follow};
 use misrule_tracer::{Outcome, Syscall};
 use std::ffi::OsString;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use syscalls::Sysno;
 
-/// The restrictions that hold for any path which only descends. Only a full machine has more.
-const MET_BY_DESCENT: u64 = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS | RESOLVE_NO_SYMLINKS;
 /// The restrictions that keep a path below its start.
 const SCOPES: u64 = RESOLVE_BENEATH | RESOLVE_IN_ROOT;
 /// Each name counts as cached, so `RESOLVE_CACHED` restricts nothing.
-const KNOWN: u64 = MET_BY_DESCENT | SCOPES | RESOLVE_NO_XDEV | libc::RESOLVE_CACHED;
+const KNOWN: u64 =
+    SCOPES | RESOLVE_NO_MAGICLINKS | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV | libc::RESOLVE_CACHED;
 /// Linux follows this many symbolic links in one path.
 const LINKS_MAX: u32 = 40;
 
@@ -55,12 +54,11 @@ impl SimulatedSyscalls {
         if mode > if creates { 0o7777 } else { 0 } {
             return fail(EINVAL);
         }
-        if self.site.is_full && resolve != 0 && size == size_of::<open_how>() {
-            return self.open_restricted(call, at, path, flags, mode as u32, resolve);
-        }
-        let is_known = size == size_of::<open_how>() && resolve & !MET_BY_DESCENT == 0;
-        if !is_known || resolve != 0 && !self.only_descends(call, at, &read_path(call, path)?)? {
+        if size > size_of::<open_how>() {
             return self.fail_as_unavailable("openat2".to_owned(), libc::ENOSYS);
+        }
+        if resolve != 0 {
+            return self.open_restricted(call, at, path, flags, mode as u32, resolve);
         }
         self.openat(call, at, path, flags, mode as u32)
     }
@@ -174,24 +172,5 @@ impl SimulatedSyscalls {
             Found::Real(real) => real.path.read_link().ok(),
             Found::Synthetic(..) | Found::Open(_) => None,
         })
-    }
-
-    /// Whether the path is relative, stays among the node's own files, and has no `..` or symbolic link.
-    fn only_descends(&mut self, call: &Call<'_>, at: c_int, path: &Path) -> Result<bool> {
-        let mut prefix = PathBuf::new();
-        for part in path.components() {
-            if !matches!(part, Component::Normal(_) | Component::CurDir) {
-                return Ok(false);
-            }
-            prefix.push(part);
-            let found = self.resolve(call, at, &prefix, None, Intent::Inspect, Follow::Never)?;
-            let Found::Own(location) = found else { return Ok(false) };
-            let file_type =
-                self.on_files(|state| state.existing(&location).and_then(|it| state.file_type(it)));
-            if matches!(file_type, Ok(FileType::Link)) {
-                return Ok(false);
-            }
-        }
-        Ok(true)
     }
 }

@@ -84,14 +84,12 @@ impl SimulatedSyscalls {
             return self.open_fifo(call, id, flags);
         }
         // `flock(1)` opens its file with `O_CREAT`, which does nothing to a file that exists.
-        let may_only_read = flags & (O_ACCMODE | O_CREAT | O_EXCL | O_TRUNC) == O_CREAT && self.site.is_full;
+        let may_only_read = flags & (O_ACCMODE | O_CREAT | O_EXCL | O_TRUNC) == O_CREAT;
         let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0
             || may_only_read && self.is_fixed_file(call, at, path, follow);
         match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
             Found::Own(location) => self.open_own(call, &location, flags, mode),
-            Found::Synthetic(path, _) | Found::Real(RealPath { path, .. })
-                if self.site.is_full && is_of_terminal(&path) =>
-            {
+            Found::Synthetic(path, _) | Found::Real(RealPath { path, .. }) if is_of_terminal(&path) => {
                 self.open_terminal(call, &path, flags)
             }
             Found::Open(_) => fail(libc::ENOENT),
@@ -105,11 +103,6 @@ impl SimulatedSyscalls {
                     self.node.shared().boot.has_outbox = true;
                     let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
                     self.add(call, fd, Kind::Outbox, flags).map(count)
-                }
-                // Only a full machine has terminals.
-                _ if real.path == *"/dev/tty" => fail(libc::ENXIO),
-                _ if real.path == *"/dev/ptmx" => {
-                    self.fail_as_unavailable("pseudoterminals".to_owned(), libc::ENOENT)
                 }
                 _ if has(O_CREAT | O_EXCL) && !real.is_missing() => fail(libc::EEXIST),
                 _ => fail(self.refuse(&real)),

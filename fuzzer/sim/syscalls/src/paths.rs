@@ -51,7 +51,7 @@ impl SimulatedSyscalls {
         self.refused = Some(real.path.clone());
         let is_made_up = ["/proc", "/sys"].iter().any(|start| real.path.starts_with(start));
         let has_parent = is_made_up || real.path.parent().is_none_or(Path::exists);
-        if has_parent || !self.site.is_full { EROFS } else { ENOENT }
+        if has_parent { EROFS } else { ENOENT }
     }
 
     fn make(&mut self, call: &Call<'_>, found: Found, file_type: FileType, mode: u32) -> Result<Status> {
@@ -281,10 +281,7 @@ impl SimulatedSyscalls {
     /// Only root may do it.
     pub(crate) fn chroot(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
         match self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)? {
-            Found::Own(location)
-                if self.site.is_full
-                    && FileType::of(self.status_at(&location)?.mode) != FileType::Directory =>
-            {
+            Found::Own(location) if FileType::of(self.status_at(&location)?.mode) != FileType::Directory => {
                 fail(libc::ENOTDIR)
             }
             Found::Own(location) if !location.exists() => fail(ENOENT),
@@ -350,7 +347,7 @@ impl SimulatedSyscalls {
                 Err(Error::Unsupported("starting a program by a path of `mounts`; use its real path"))
             }
             // Linux does not know that the caller is in the node's own `/tmp`.
-            Found::Real(real) if self.site.is_full && is_relative_to_tmp(call, path, &real)? => {
+            Found::Real(real) if is_relative_to_tmp(call, path, &real)? => {
                 let whole = call.put(real.path.as_os_str().as_bytes())?;
                 call.tracee.replace_argument(path.position, whole).map_err(Error::Lost)?;
                 Ok(Outcome::Pass)

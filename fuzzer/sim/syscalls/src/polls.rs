@@ -112,7 +112,7 @@ impl SimulatedSyscalls {
     ) -> Result {
         let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
         let Some((fd, kind)) = self.find(call, watched) else { return Ok(Outcome::Unhandled) };
-        if kind == Kind::File && self.site.is_full {
+        if kind == Kind::File {
             self.usable_file(call, watched)?;
         }
         if matches!(kind, Kind::Synthetic | Kind::Outbox) {
@@ -189,7 +189,7 @@ impl SimulatedSyscalls {
                 self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
                 self.opened(epoll).was_crowded = real == room;
             }
-            if (2..room).contains(&real) && self.site.is_full {
+            if (2..room).contains(&real) {
                 // Linux's order depends on events that are over, which a snapshot does not keep. A full
                 // buffer stays as it is, because its order tells whose turn it is.
                 let mut events = call.bytes(buffer, real * EVENT)?;

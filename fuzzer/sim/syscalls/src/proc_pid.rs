@@ -65,8 +65,7 @@ struct Task {
     threads: usize,
     started_ticks: u128,
     signals: String,
-    /// The line `VmLck`, on a full machine.
-    locked: String,
+    locked_kib: u64,
     /// The mask of its affinity.
     cores: u8,
 }
@@ -84,7 +83,7 @@ impl Task {
             threads,
             started_ticks,
             signals,
-            locked,
+            locked_kib,
             cores,
         } = self;
         let core_list = match cores {
@@ -106,7 +105,8 @@ impl Task {
             "statm" => format!("{} {resident_pages} 0 0 0 0 0\n", SIZE_KIB / PAGE_KIB),
             "status" => format!(
                 "Name:\t{name}\nState:\t{state}\nTgid:\t{process}\nPid:\t{id}\nPPid:\t{parent}\n\
-                 TracerPid:\t0\nUid:{owner}\nGid:{owner}\nVmSize:\t{SIZE_KIB} kB\n{locked}\
+                 TracerPid:\t0\nUid:{owner}\nGid:{owner}\nVmSize:\t{SIZE_KIB} kB\n\
+                 VmLck:\t{locked_kib} kB\n\
                  VmRSS:\t{RESIDENT_KIB} kB\n\
                  Threads:\t{threads}\n{signals}Cpus_allowed:\t{cores}\nCpus_allowed_list:\t{core_list}\n\
                  voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
@@ -220,10 +220,8 @@ impl SimulatedSyscalls {
                 let mut all = children(REAL.into_iter().chain(MADE_UP), S_IFREG);
                 all.extend(children(["fd", "task"], S_IFDIR));
                 all.extend(children(["cwd", "exe", "net", "root"], S_IFLNK));
-                if self.site.is_full {
-                    all.extend(children(["smaps"], S_IFREG));
-                    all.extend(children(["ns"], S_IFDIR));
-                }
+                all.extend(children(["smaps"], S_IFREG));
+                all.extend(children(["ns"], S_IFDIR));
                 Entry::Directory(all)
             }
             ["task"] => Entry::Directory(children(member.threads.keys(), S_IFDIR)),
@@ -244,11 +242,9 @@ impl SimulatedSyscalls {
             }
             ["root", ref rest @ ..] => Entry::Link(below("/".into(), rest)),
             ["net" | "mounts", ..] => Entry::Link(below("/proc".into(), path)),
-            ["ns"] if self.site.is_full => {
-                Entry::Directory(children(NAMESPACES.map(|(name, _)| name), S_IFLNK))
-            }
-            ["ns", name] if self.site.is_full => namespace_entry(name, purpose, real)?,
-            ["smaps"] if self.site.is_full => Entry::File(self.detailed_maps(member.id, memory).into()),
+            ["ns"] => Entry::Directory(children(NAMESPACES.map(|(name, _)| name), S_IFLNK)),
+            ["ns", name] => namespace_entry(name, purpose, real)?,
+            ["smaps"] => Entry::File(self.detailed_maps(member.id, memory).into()),
             ["mountinfo"] => Entry::File(MOUNT_INFO.into()),
             ["limits"] => Entry::File(member.limits.to_string().into()),
             [name] if name == "exe" || REAL.contains(&name) => real(),
@@ -282,14 +278,12 @@ impl SimulatedSyscalls {
             locked.map_or(0, |it| if it.is_all { SIZE_KIB } else { it.bytes_in(&(0..u64::MAX)) >> 10 });
         Task {
             cores: call.tracee.cores(id),
-            locked: if self.site.is_full { format!("VmLck:\t{locked_kib} kB\n") } else { String::new() },
+            locked_kib,
             id,
             process: member.id,
             name: read("comm").trim_end_matches('\n').to_owned(),
             state: match member.life {
-                Life::Alive if id == call.thread || self.site.is_full && call.tracee.is_runnable(id) => {
-                    "R (running)"
-                }
+                Life::Alive if id == call.thread || call.tracee.is_runnable(id) => "R (running)",
                 Life::Alive => "S (sleeping)",
                 Life::Stopped => "T (stopped)",
                 Life::Zombie => "Z (zombie)",

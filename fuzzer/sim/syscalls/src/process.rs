@@ -30,12 +30,12 @@ impl SimulatedSyscalls {
             _ => 3,
         };
         let wants_root = call.arguments[..ids].iter().any(|id| *id as u32 == 0);
-        if wants_root && self.site.is_full { fail(EPERM) } else { DONE }
+        if wants_root { fail(EPERM) } else { DONE }
     }
 
     /// `mlock`, `mlock2` and `munlock`. Real locks would count against the real machine's limit.
     pub(crate) fn lock_memory(&mut self, call: &mut Call<'_>, address: Address, length: u64) -> Result {
-        if !self.site.is_full || length == 0 {
+        if length == 0 {
             return DONE;
         }
         let pages = pages_at(address, length)?;

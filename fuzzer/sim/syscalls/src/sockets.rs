@@ -7,7 +7,7 @@ use crate::state::{Kind, SimulatedSyscalls};
 use crate::{netlink, option_names};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
-use misrule_kernel::net::control::{IGNORED, is_report};
+use misrule_kernel::net::control::ABSENT;
 use misrule_kernel::net::{Listed, SocketId, TcpState};
 use misrule_kernel::{Errno, State};
 use misrule_tracer::{OnSignal, Outcome};
@@ -56,8 +56,7 @@ impl SimulatedSyscalls {
         match self.find(call, number) {
             Some((fd, Kind::Socket)) => Ok(Socket::Internet(fd)),
             Some((fd, Kind::Netlink)) => Ok(Socket::Netlink(fd)),
-            Some(_) if self.site.is_full => self.usable_file(call, number).and(fail(libc::ENOTSOCK)),
-            Some(_) => fail(libc::ENOTSOCK),
+            Some(_) => self.usable_file(call, number).and(fail(libc::ENOTSOCK)),
             None => Ok(Socket::Unix),
         }
     }
@@ -232,23 +231,17 @@ impl SimulatedSyscalls {
     ) -> Result {
         match self.find_socket(call, number)? {
             Socket::Internet(fd)
-                if self.site.is_full
-                    && may_be_ip_option((level, name))
+                if may_be_ip_option((level, name))
                     && self.set_ip_option(fd, (level, name), &value_at(call, value, length)?)? =>
             {
                 DONE
             }
-            Socket::Internet(fd) if is_report((level, name)) => {
-                let is_on = value_at(call, value, length)?.iter().take(4).any(|byte| *byte != 0);
-                self.with_options(fd, |options| options.others.insert((level, name), is_on.into()));
-                DONE
-            }
-            Socket::Internet(fd) if !IGNORED.contains(&(level, name)) => {
+            Socket::Internet(fd) => {
                 let value = &value_at(call, value, length)?;
                 let result = self.on_socket(fd, OnSocket::Set { level, name, value });
                 self.note_option(call, level, name, result).and(DONE)
             }
-            Socket::Internet(_) | Socket::Netlink(_) => DONE,
+            Socket::Netlink(_) => DONE,
             Socket::Unix => Ok(Outcome::Pass),
         }
     }
@@ -267,10 +260,6 @@ impl SimulatedSyscalls {
                 value.to_le_bytes().to_vec()
             }
             Socket::Internet(fd) if (level, name) == (libc::IPPROTO_TCP, libc::TCP_INFO) => self.tcp_info(fd),
-            Socket::Internet(fd) if is_report((level, name)) => {
-                let value = self.with_options(fd, |options| options.others.get(&(level, name)).copied());
-                value.flatten().unwrap_or(0).to_le_bytes().to_vec()
-            }
             Socket::Internet(fd) => {
                 let mut value = Vec::new();
                 let result = self.on_socket(fd, OnSocket::Get { level, name, value: &mut value });
@@ -290,7 +279,7 @@ impl SimulatedSyscalls {
 
     /// Writes a value for which the caller must have a buffer.
     fn give(&self, call: &Call<'_>, out: Address, length_at: Address, value: &[u8]) -> Result {
-        if out == 0 && self.site.is_full && call.array(length_at)? != [0; 4] && !value.is_empty() {
+        if out == 0 && call.array(length_at)? != [0; 4] && !value.is_empty() {
             return fail(libc::EFAULT);
         }
         call.write_sized(out, length_at, value).and(DONE)
@@ -304,7 +293,9 @@ impl SimulatedSyscalls {
         name: c_int,
         result: Result<usize>,
     ) -> Result<usize> {
-        let Err(Error::Unsupported(_)) = result else { return result };
+        if !matches!(result, Err(Error::Unsupported(_))) && !ABSENT.contains(&(level, name)) {
+            return result;
+        }
         self.fail_as_unavailable(
             format!("{}({})", call.name, option_names::of(level, name)),
             libc::ENOPROTOOPT,

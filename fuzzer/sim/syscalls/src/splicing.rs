@@ -1,4 +1,4 @@
-//! `splice`, `tee` and `vmsplice`. Before `rules=5`, there is only a `splice` between a file and a pipe.
+//! `splice`, `tee` and `vmsplice`.
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
@@ -163,9 +163,6 @@ impl SimulatedSyscalls {
         length: usize,
         flags: u32,
     ) -> Result {
-        if !self.site.is_full {
-            return self.splice_file(call, from, from_at, to, to_at, length, flags);
-        }
         if length == 0 {
             return DONE;
         }
@@ -317,8 +314,7 @@ impl SimulatedSyscalls {
         _length: usize,
         flags: u32,
     ) -> Result {
-        let ends = if self.site.is_full { self.ends(call, from, to, flags)? } else { None };
-        let Some([source, sink]) = ends else { return self.lack_splice(call) };
+        let Some([source, sink]) = self.ends(call, from, to, flags)? else { return self.lack_splice(call) };
         outcome(move_really(call, sink, 3), flags & SPLICE_F_NONBLOCK == 0 && source.blocks && sink.blocks)
     }
 
@@ -331,9 +327,6 @@ impl SimulatedSyscalls {
         count: usize,
         flags: u32,
     ) -> Result {
-        if !self.site.is_full {
-            return self.lack_splice(call);
-        }
         let end = self.end_at(call, number)?;
         let buffer = Buffer::of_vectors(call, vectors, count)?;
         let moved = match end.object {

@@ -17,6 +17,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use syscalls::Sysno;
 
+/// How long a write to a file or a sync takes. Servers rely on two commits never getting the same time stamp
+/// in microseconds. A longer time would put the clock of a busy node ahead of its peers' clocks.
+pub(crate) const WRITE_TIME: Duration = Duration::from_micros(1);
+
 pub use crate::site::DATA;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,8 +123,6 @@ pub struct SimulatedSyscalls {
     pub refused: Option<PathBuf>,
     /// No sync finishes before this time.
     pub stalled_until: Duration,
-    /// How long a write to a file or a sync takes.
-    pub write_time: Duration,
     /// The `wait` status of the first of its processes that died of a fault or of `abort`.
     pub crashed: Option<c_int>,
     /// How its first process has ended.
@@ -157,7 +159,6 @@ impl SimulatedSyscalls {
             has_opened_outbox: false,
             refused: None,
             stalled_until: Duration::ZERO,
-            write_time: Duration::ZERO,
             crashed: None,
             status: None,
             unavailable: BTreeSet::new(),

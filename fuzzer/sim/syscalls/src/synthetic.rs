@@ -23,8 +23,9 @@ const HIDDEN: [&str; 4] = ["/proc", "/sys", "/run", "/var/run"];
 /// The programs of a machine that runs Nix are here.
 pub(crate) const NIX_PROGRAMS: &str = "/run/current-system";
 
+const KERNEL_RELEASE: &str = "6.12.0";
+
 const FIXED: &[(&str, &str)] = &[
-    ("/proc/version", "Linux version 6.1.0 #1 SMP\n"),
     ("/proc/sys/fs/file-max", "1048576\n"),
     ("/proc/sys/fs/nr_open", "1048576\n"),
     ("/proc/sys/fs/pipe-max-size", "1048576\n"),
@@ -33,10 +34,24 @@ const FIXED: &[(&str, &str)] = &[
     ("/proc/sys/kernel/tainted", "0\n"),
     ("/proc/sys/kernel/pid_max", "268435456\n"),
     ("/proc/sys/vm/max_map_count", "262144\n"),
-    ("/proc/sys/kernel/osrelease", "6.1.0\n"),
     ("/proc/sys/net/ipv4/ip_local_port_range", "32768\t65535\n"),
-    ("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"),
-    ("/etc/resolv.conf", "nameserver 127.0.0.1\n"),
+    ("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"),
+    ("/etc/resolv.conf", "nameserver 127.0.0.53\n"),
+    ("/proc/filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\n"),
+    ("/proc/sys/fs/inotify/max_queued_events", "16384\n"),
+    ("/proc/sys/fs/inotify/max_user_instances", "128\n"),
+    ("/proc/sys/fs/inotify/max_user_watches", "131072\n"),
+    ("/proc/sys/fs/lease-break-time", "45\n"),
+    ("/proc/sys/fs/pipe-user-pages-soft", "16384\n"),
+    ("/proc/sys/kernel/msgmax", "8192\n"),
+    ("/proc/sys/kernel/msgmnb", "16384\n"),
+    ("/proc/sys/kernel/msgmni", "32000\n"),
+    ("/proc/sys/kernel/sem", "32000\t1024000000\t500\t32000\n"),
+    ("/proc/sys/kernel/shmall", "18446744073692774399\n"),
+    ("/proc/sys/kernel/shmmax", "18446744073692774399\n"),
+    ("/proc/sys/kernel/shmmni", "4096\n"),
+    ("/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages", "0\n"),
+    ("/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages", "0\n"),
     ("/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"),
     ("/proc/mounts", "/dev/root / ext4 rw 0 0\ntmpfs /dev/shm tmpfs rw 0 0\n"),
     (
@@ -111,32 +126,11 @@ const COMPUTED: &[(&str, Content)] = &[
     ("/proc/sys/kernel/hostname", |it| it.host_name() + "\n"),
     ("/proc/sys/kernel/random/boot_id", |it| uuid(it.node.shared().boot.id)),
     ("/proc/sys/kernel/random/uuid", SimulatedSyscalls::next_uuid),
-];
-
-/// The files that only a full machine has, or that differ there.
-const OF_FULL_MACHINE: &[(&str, Content)] = &[
-    ("/etc/nsswitch.conf", |_| "passwd: files\ngroup: files\nhosts: files dns\n".into()),
-    ("/etc/resolv.conf", |_| "nameserver 127.0.0.53\n".into()),
-    ("/proc/version", |it| format!("Linux version {} #1 SMP\n", it.kernel_release())),
-    ("/proc/sys/kernel/osrelease", |it| format!("{}\n", it.kernel_release())),
-    ("/proc/filesystems", |_| "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\n".into()),
-    ("/proc/sys/fs/inotify/max_queued_events", |_| "16384\n".into()),
-    ("/proc/sys/fs/inotify/max_user_instances", |_| "128\n".into()),
-    ("/proc/sys/fs/inotify/max_user_watches", |_| "131072\n".into()),
-    ("/proc/sys/fs/lease-break-time", |_| "45\n".into()),
-    ("/proc/sys/fs/pipe-user-pages-soft", |_| "16384\n".into()),
-    ("/proc/sys/kernel/msgmax", |_| "8192\n".into()),
-    ("/proc/sys/kernel/msgmnb", |_| "16384\n".into()),
-    ("/proc/sys/kernel/msgmni", |_| "32000\n".into()),
-    ("/proc/sys/kernel/sem", |_| "32000\t1024000000\t500\t32000\n".into()),
-    ("/proc/sys/kernel/shmall", |_| "18446744073692774399\n".into()),
-    ("/proc/sys/kernel/shmmax", |_| "18446744073692774399\n".into()),
-    ("/proc/sys/kernel/shmmni", |_| "4096\n".into()),
+    ("/proc/version", |_| format!("Linux version {KERNEL_RELEASE} #1 SMP\n")),
+    ("/proc/sys/kernel/osrelease", |_| format!("{KERNEL_RELEASE}\n")),
     ("/proc/sysvipc/msg", SimulatedSyscalls::list_queues),
     ("/proc/sysvipc/sem", SimulatedSyscalls::list_semaphores),
     ("/proc/sysvipc/shm", SimulatedSyscalls::list_segments),
-    ("/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages", |_| "0\n".into()),
-    ("/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages", |_| "0\n".into()),
 ];
 
 fn processor(number: u32) -> String {
@@ -152,9 +146,8 @@ fn uuid(seed: u64) -> String {
 }
 
 /// The names in a directory that follow from the paths of the synthetic files.
-fn names_in(directory: &Path, more: &[(&str, Content)]) -> Vec<Child> {
-    let paths =
-        FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().chain(more).map(|(path, _)| *path));
+fn names_in(directory: &Path) -> Vec<Child> {
+    let paths = FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().map(|(path, _)| *path));
     let below = paths.filter_map(|path| Path::new(path).strip_prefix(directory).ok()?.to_str());
     let names: BTreeMap<_, _> = below
         .map(|rest| rest.split_once('/').map_or((rest, libc::S_IFREG), |(name, _)| (name, libc::S_IFDIR)))
@@ -163,10 +156,6 @@ fn names_in(directory: &Path, more: &[(&str, Content)]) -> Vec<Child> {
 }
 
 impl SimulatedSyscalls {
-    fn kernel_release(&self) -> &'static str {
-        if self.site.is_full { "6.12.0" } else { "6.1.0" }
-    }
-
     fn host_name(&self) -> String {
         self.site.host.clone().unwrap_or_else(|| self.node_name())
     }
@@ -217,12 +206,11 @@ impl SimulatedSyscalls {
         if let Some(entry) = self.site.entry_at(path) {
             return Ok(entry);
         }
-        if self.site.is_full && path.starts_with(terminals::DIRECTORY) {
+        if path.starts_with(terminals::DIRECTORY) {
             return self.node.shared().terminals.entry_at(path);
         }
         let text = path.to_string_lossy();
-        let more = if self.site.is_full { OF_FULL_MACHINE } else { &[] };
-        if let Some((_, content)) = COMPUTED.iter().chain(more).find(|(known, _)| *known == text) {
+        if let Some((_, content)) = COMPUTED.iter().find(|(known, _)| *known == text) {
             return Ok(Entry::File(content(self).into()));
         }
         if let Some(content) = FIXED_FILES.get(&*text) {
@@ -237,7 +225,7 @@ impl SimulatedSyscalls {
         }
         match text.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] {
             ["proc"] if purpose == Purpose::Open => {
-                let mut all = names_in(path, more);
+                let mut all = names_in(path);
                 all.extend(children(["self", "thread-self"], libc::S_IFLNK));
                 all.extend(children([Namespace::INIT, Namespace::MANAGER], libc::S_IFDIR));
                 all.extend(children(self.namespace().members().iter().map(|it| it.id), libc::S_IFDIR));
@@ -252,7 +240,7 @@ impl SimulatedSyscalls {
             ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => {
                 self.process_entry(call, id, rest, purpose)
             }
-            _ => match names_in(path, more) {
+            _ => match names_in(path) {
                 names if names.is_empty() && !HIDDEN.contains(&&*text) => fail(libc::ENOENT),
                 names => Ok(Entry::Directory(names)),
             },
@@ -264,7 +252,7 @@ impl SimulatedSyscalls {
         for (offset, text) in [
             (offset_of!(libc::utsname, sysname), "Linux"),
             (offset_of!(libc::utsname, nodename), &self.host_name()),
-            (offset_of!(libc::utsname, release), self.kernel_release()),
+            (offset_of!(libc::utsname, release), KERNEL_RELEASE),
             (offset_of!(libc::utsname, version), "#1 SMP"),
             (offset_of!(libc::utsname, machine), "x86_64"),
             (offset_of!(libc::utsname, domainname), "(none)"),

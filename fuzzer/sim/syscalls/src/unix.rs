@@ -114,11 +114,11 @@ impl SimulatedSyscalls {
         };
         let real = self.real_address(number);
         let bound = call.real(call.name, &[socket as u64, call.put(&real)?, real.len() as u64]);
-        if let Some(path) = path_in(given)?.filter(|_| bound.is_err() && self.site.is_full) {
+        if let Some(path) = path_in(given)?.filter(|_| bound.is_err()) {
             self.remove_socket_file(call, path)?;
         }
         bound?;
-        let kind = self.site.is_full.then(|| type_of(call, socket)).transpose()?;
+        let kind = type_of(call, socket)?;
         let names = &mut self.node.shared().boot.unix;
         names.numbers.insert(name, number);
         names.bindings.insert(number, Binding { address, program: self.program(), kind });
@@ -146,10 +146,7 @@ impl SimulatedSyscalls {
         if matches!(result, Err(Error::Code(libc::ECONNREFUSED))) && path_in(address)?.is_some() {
             let number = u32::from_le_bytes(*real.last_chunk().expect("a real name ends in a number"));
             let kind = self.node.shared().boot.unix.bindings[&number].kind;
-            if let Some(kind) = kind
-                && kind != type_of(call, socket)?
-                && is_bound(call, kind, &real)?
-            {
+            if kind != type_of(call, socket)? && is_bound(call, kind, &real)? {
                 return fail(libc::EPROTOTYPE);
             }
         }
@@ -188,9 +185,7 @@ impl SimulatedSyscalls {
         if to == 0 || length == 0 {
             return Ok(Outcome::Unhandled);
         }
-        if self.site.is_full {
-            check_family(call, call.arguments[0] as c_int, &value_at(call, to, length)?)?;
-        }
+        check_family(call, call.arguments[0] as c_int, &value_at(call, to, length)?)?;
         let real = self.reach(call, &value_at(call, to, length)?)?;
         let [socket, bytes, size, flags, ..] = call.arguments;
         attempt(call, &[socket, bytes, size, flags, call.put(&real)?, real.len() as u64])
@@ -203,7 +198,7 @@ impl SimulatedSyscalls {
         let length = field!(record, msghdr, msg_namelen);
         let is_addressed = to != 0 && length != 0;
         let real = if is_addressed { self.reach(call, &value_at(call, to, length)?)? } else { Vec::new() };
-        let may_have_credentials = self.site.is_full && field!(record, msghdr, msg_controllen) != 0;
+        let may_have_credentials = field!(record, msghdr, msg_controllen) != 0;
         let mut messages = if may_have_credentials { messages_in(call, header)? } else { Vec::new() };
         let control =
             strip_credentials(call, &mut messages)?.then(|| control::print(&messages, usize::MAX).0);
@@ -248,9 +243,7 @@ impl SimulatedSyscalls {
         };
         if let Outcome::Attempted(_) = outcome {
             self.adopt_received(call, header, flags)?;
-            if self.site.is_full {
-                self.show_credentials(call, header)?;
-            }
+            self.show_credentials(call, header)?;
         }
         Ok(outcome)
     }

@@ -18,35 +18,22 @@ fn has_all(flags: u64, wanted: u32) -> bool {
     flags as u32 & wanted == wanted
 }
 
-/// The checks that the first machines lack. They come before the others.
-pub(crate) fn check_on_full_machine(call: &Call<'_>) -> Result<()> {
-    let [first, second, third, fourth, fifth, _] = call.arguments;
-    let is_too_long = |length: u64| length as u32 as usize > size_of::<libc::sockaddr_storage>();
-    let error = match call.name {
-        S::mmap if fourth as c_int & libc::MAP_ANONYMOUS == 0 && (fifth as c_int).is_negative() => {
-            libc::EBADF
-        }
-        S::mmap if fourth as c_int & libc::MAP_TYPE == 0 => libc::EINVAL,
-        S::socket if has_others(second, (0xf | libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC) as u32) => {
-            libc::EINVAL
-        }
-        S::bind | S::connect if is_too_long(third) => libc::EINVAL,
-        S::io_cancel if call.array::<1>(second).is_err() => libc::EFAULT,
-        S::mlockall if first as u32 == 0 || has_others(first, 0b111) => libc::EINVAL,
-        S::mlock2 if has_others(third, libc::MLOCK_ONFAULT) => libc::EINVAL,
-        _ => return Ok(()),
-    };
-    fail(error)
-}
-
 pub(crate) fn check(call: &Call<'_>) -> Result<()> {
-    let [first, second, third, fourth, ..] = call.arguments;
+    let [first, second, third, fourth, fifth, _] = call.arguments;
     let is_negative = |argument: u64| (argument as c_int).is_negative();
     let is_invalid = match call.name {
         S::epoll_create1 => has_others(first, libc::EPOLL_CLOEXEC as u32),
         S::poll | S::ppoll => second as u32 > DESCRIPTORS_MAX,
         S::select | S::pselect6 => is_negative(first),
-        S::mmap => second == 0,
+        S::mmap if fourth as c_int & libc::MAP_ANONYMOUS == 0 && is_negative(fifth) => {
+            return fail(libc::EBADF);
+        }
+        S::mmap => second == 0 || fourth as c_int & libc::MAP_TYPE == 0,
+        S::mlockall => first as u32 == 0 || has_others(first, 0b111),
+        S::mlock2 => has_others(third, libc::MLOCK_ONFAULT),
+        S::socket => has_others(second, (0xf | libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC) as u32),
+        S::bind | S::connect => third as u32 as usize > size_of::<libc::sockaddr_storage>(),
+        S::io_cancel if call.array::<1>(second).is_err() => return fail(libc::EFAULT),
         S::statx => {
             has_all(third, libc::AT_STATX_SYNC_TYPE as u32) || has_all(fourth, libc::STATX__RESERVED as u32)
         }

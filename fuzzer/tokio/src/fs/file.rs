@@ -5,7 +5,7 @@ use crate::running;
 use misrule_kernel::Errno;
 use misrule_kernel::files::{FileId, Mode};
 use std::future::poll_fn;
-use std::io::{self, ErrorKind, SeekFrom};
+use std::io::{self, SeekFrom};
 use std::path::Path;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -64,7 +64,7 @@ impl OpenOptions {
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let given = self.0;
         let path = path.as_ref();
-        let mut mode = Mode {
+        let mode = Mode {
             writes: given.writes || given.appends,
             creates: given.creates || given.is_exclusive,
             ..given
@@ -73,11 +73,7 @@ impl OpenOptions {
             // The standard library refuses these combinations.
             let is_invalid = !mode.writes && (!mode.reads || mode.creates || mode.truncates)
                 || mode.appends && mode.truncates && !mode.is_exclusive;
-            if !state.rules().checks_open_mode {
-                // Every file can be read and written.
-                mode.reads = true;
-                mode.writes = !state.status(place(path)).is_ok_and(misrule_kernel::files::is_directory);
-            } else if is_invalid {
+            if is_invalid {
                 return Err(Errno(libc::EINVAL));
             }
             state.open(place(path), mode)
@@ -173,14 +169,12 @@ impl AsyncRead for File {
 impl AsyncWrite for File {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.failed_write.take().map_or(Ok(()), Err)?;
-        let is_deferred = running::call(|state| Ok(state.rules().defers_write_errors))?;
         let mut rest = bytes;
         while !rest.is_empty() {
             match running::call(|state| state.write(self.id, rest, None)) {
-                Ok(count) if is_deferred || count == rest.len() => rest = &rest[count..],
-                Ok(_) => return Poll::Ready(Err(ErrorKind::WriteZero.into())),
-                Err(error) if is_deferred => (self.failed_write, rest) = (Some(error), &[]),
-                Err(error) => return Poll::Ready(Err(error)),
+                Ok(count) => rest = &rest[count..],
+                // As in tokio, the next call reports the error.
+                Err(error) => (self.failed_write, rest) = (Some(error), &[]),
             }
         }
         Poll::Ready(Ok(bytes.len()))

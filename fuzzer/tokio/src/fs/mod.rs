@@ -24,7 +24,7 @@ fn place(path: &Path) -> Place<'_> {
 
 /// Makes a call. The schedule may let other tasks run first, as they do while tokio's blocking pool works.
 async fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result<R> {
-    if running::kernel(|state| state.rules().file_calls_yield && state.disorder.below(2) == 1) == Some(true) {
+    if running::kernel(|state| state.disorder.below(2) == 1) == Some(true) {
         tokio::task::yield_now().await;
     }
     running::call(act)
@@ -141,10 +141,6 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 /// There is no such directory.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
     let path = path.as_ref();
-    if !running::call(|state| Ok(state.rules().has_directories))? {
-        // Every directory exists.
-        create_dir_all(path).await?;
-    }
     let directory = File::open(path).await?;
     let entries = running::call(|state| state.list(directory.id))?;
     Ok(ReadDir(entries.iter().map(|(name, _)| DirEntry(path.join(OsStr::from_bytes(name)))).collect()))

@@ -4,7 +4,7 @@ use crate::running;
 use misrule_kernel::net::{Family, Protocol, SocketId};
 use misrule_kernel::{Errno, State};
 use std::io::{self, ErrorKind};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::task::{Context, Poll};
 
 /// Closed when dropped.
@@ -23,10 +23,7 @@ impl Socket {
         running::call(|state| Ok(state.new_socket(protocol, Family::of(address.ip())))).map(Self)
     }
 
-    pub(super) fn bound(protocol: Protocol, mut address: SocketAddr) -> io::Result<Self> {
-        if !running::call(|state| Ok(state.rules().has_loopback))? {
-            address.set_ip(Ipv4Addr::UNSPECIFIED.into());
-        }
+    pub(super) fn bound(protocol: Protocol, address: SocketAddr) -> io::Result<Self> {
         let socket = Self::new(protocol, address)?;
         socket.call(|state, id| {
             state.options(id)?.reuses_address = protocol == Protocol::Tcp;
@@ -62,12 +59,6 @@ impl Socket {
     }
 
     pub(super) fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.call(|state, id| {
-            let mut address = state.local_address(id)?;
-            if !state.rules().has_loopback {
-                address.set_ip(state.own_address(Family::V4));
-            }
-            Ok(address)
-        })
+        self.call(State::local_address)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::address::ToSocketAddrs;
 use super::socket::Socket;
-use misrule_kernel::net::{CONNECTS_WITHIN, Protocol, Readiness};
+use misrule_kernel::net::{Protocol, Readiness};
 use misrule_kernel::{Errno, State};
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
@@ -11,7 +11,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::timeout;
 
 /// A connection between two nodes, or within one.
 ///
@@ -46,12 +45,7 @@ impl TcpStream {
             };
             if result == Err(Errno(libc::EALREADY)) { Err(Errno::WOULD_BLOCK) } else { result }
         };
-        let connected = poll_fn(|cx| socket.poll(cx, connect));
-        if socket.call(|state, _| Ok(state.rules().times_out_connects))? {
-            connected.await?;
-        } else {
-            timeout(CONNECTS_WITHIN, connected).await??;
-        }
+        poll_fn(|cx| socket.poll(cx, connect)).await?;
         Ok(Self(socket))
     }
 

@@ -102,19 +102,17 @@ fn a_service_keeps_pace_with_growing_timeouts() {
 
 #[test]
 fn a_liveness_phase_reads_each_key_before_it_writes_one() {
-    for (rules, expected) in [("4", vec!["get k0", "get k1", "get k2"]), ("3", vec!["put k1"])] {
-        let asked = std::sync::Arc::new(std::sync::Mutex::new(Vec::new()));
-        let log = asked.clone();
-        let ask = move |request: misrule_tokio::Request| {
-            if request.key != "k3" {
-                log.lock().unwrap().push(format!("{} {}", request.operation, request.key));
-            }
-            async { Ok(Answer::Nothing) }
-        };
-        let target = Service::new("store", 1, serve).clients(1, &["put", "get"], ask).target().steps_max(1);
-        let campaign = misrule_test::Campaign::new(target).set("tokio-rules", rules).seed(1).executions(1);
-        let _ = campaign.recovery(RecoveryWhen::Always).minimize(false).run();
-        let asked = asked.lock().unwrap();
-        assert_eq!(asked[..expected.len()], expected, "{asked:?}");
-    }
+    let asked = std::sync::Arc::new(std::sync::Mutex::new(Vec::new()));
+    let log = asked.clone();
+    let ask = move |request: misrule_tokio::Request| {
+        if request.key != "k3" {
+            log.lock().unwrap().push(format!("{} {}", request.operation, request.key));
+        }
+        async { Ok(Answer::Nothing) }
+    };
+    let target = Service::new("store", 1, serve).clients(1, &["put", "get"], ask).target().steps_max(1);
+    let campaign = misrule_test::Campaign::new(target).seed(1).executions(1);
+    let _ = campaign.recovery(RecoveryWhen::Always).minimize(false).run();
+    let asked = asked.lock().unwrap();
+    assert_eq!(asked[..3], ["get k0", "get k1", "get k2"], "{asked:?}");
 }

@@ -6,7 +6,6 @@ use crate::log::Reader;
 use crate::process::{NodeError, Race};
 use crate::protocol::{Address, summarize};
 use crate::repeats::IoHash;
-use crate::rules::Rules;
 use misrule_world::{BootError, Context, cancel, machine};
 use serde_json::{Value, json};
 use std::cell::RefCell;
@@ -183,9 +182,7 @@ impl Node {
         let Some(request) = self.setup_requests.front() else { return Ok(()) };
         let kind = request["type"].as_str().unwrap_or_default();
         let is_reply = body["in_reply_to"] == request["msg_id"];
-        if body["type"] == format!("{kind}_ok")
-            && (is_reply || !Rules::of(&nodes.settings).checks_setup_replies)
-        {
+        if body["type"] == format!("{kind}_ok") && is_reply {
             self.setup_requests.pop_front();
             return self.send_setup_request(cx, nodes);
         }

@@ -14,7 +14,6 @@ use crate::observation;
 use crate::process::{NodeError, Process};
 use crate::protocol::{Address, Directory};
 use crate::repeats::IoHash;
-use crate::rules::Rules;
 use crate::services::STATES;
 use exchanges::Exchanges;
 use misrule_workloads::Entry;
@@ -141,15 +140,13 @@ impl Fields for View {
 
 /// The names that schedules of a workload use.
 pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Settings) -> Vocabulary {
-    // In the order of `Timing`'s constants. Old schedules may draw their random tail from this list, so it
-    // must not grow for them.
-    let mut draws = vec![
+    // In the order of `Timing`'s constants.
+    let draws = vec![
         DrawName { name: "state", below: STATES },
         DrawName { name: "hold", below: 64 },
         DrawName { name: "order", below: 1 << 12 },
         DrawName { name: "overtake", below: 8 },
     ];
-    draws.truncate(if Rules::of(settings).threads_race { draws.len() } else { 1 });
     let vocabulary = Vocabulary {
         nodes: directory.nodes,
         timers: vec!["wait"],

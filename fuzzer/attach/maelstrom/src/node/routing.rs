@@ -40,9 +40,8 @@ impl Node {
                     return Ok(());
                 };
                 let id = execution.stamp(false).id;
-                let caller = execution.caller(invocation);
                 drop(execution);
-                self.send_input(id, Address::Client(caller), &body, cx, nodes)
+                self.send_input(id, Address::Client(Caller::of(invocation)), &body, cx, nodes)
             }
         }
     }

@@ -47,10 +47,8 @@ impl Nodes {
         }
         let (first_fault_at, inexact) = (execution.first_fault_at, execution.inexact);
         execution.counts.passed(now, first_fault_at.is_some(), inexact);
-        if execution.rules.tells_timing {
-            let next = next.map(|(_, node)| node);
-            let inexact = inexact.map(Inexact::text);
-            cx.tell_timing(Timing { next, timeout: microseconds(execution.timeout), inexact, ..timing });
-        }
+        let next = next.map(|(_, node)| node);
+        let inexact = inexact.map(Inexact::text);
+        cx.tell_timing(Timing { next, timeout: microseconds(execution.timeout), inexact, ..timing });
     }
 }

@@ -78,7 +78,7 @@ impl Node {
                 break;
             }
             // Otherwise each message of a timer would be late.
-            if execution.rules.any_output_ends_wait && process.borrow().pending_since().is_some() {
+            if process.borrow().pending_since().is_some() {
                 break;
             }
         }

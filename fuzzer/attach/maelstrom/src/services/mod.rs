@@ -4,9 +4,7 @@
 mod eventual;
 mod sequential;
 
-use crate::rules::Rules;
 use eventual::Eventual;
-use misrule_world::Settings;
 use sequential::Sequential;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -17,51 +15,32 @@ pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"]
 /// How many states `seq-kv` remembers. A draw below this number picks one, or what the replicas of `lww-kv`
 /// do.
 pub(crate) const STATES: u32 = 32;
-/// With `rules=1`: how many states `seq-kv` remembers, and how many replicas `lww-kv` has.
-const FEW_STATES: usize = 4;
 
 /// All services of one execution.
+#[derive(Default)]
 pub(crate) struct Services {
-    rules: Rules,
     is_recovering: bool,
     linearizable: BTreeMap<String, Value>,
     sequential: Sequential,
     eventual: Eventual,
-    requests: u64,
     timestamps: u64,
 }
 
 impl Services {
-    pub(crate) fn new(settings: &Settings) -> Self {
-        let rules = Rules::of(settings);
-        Self {
-            rules,
-            is_recovering: false,
-            linearizable: BTreeMap::new(),
-            sequential: Sequential::default(),
-            eventual: Eventual::new(rules),
-            requests: 0,
-            timestamps: 0,
-        }
-    }
-
     /// Faults have stopped: from now on every store answers from its newest state.
     pub(crate) fn begin_recovery(&mut self) {
-        if self.rules.services_recover {
-            self.is_recovering = true;
-            self.eventual.converge();
-        }
+        self.is_recovering = true;
+        self.eventual.converge();
     }
 
     /// Answers a request of a node. `draw` is a number below [`STATES`] that says which state answers, where
     /// the service leaves that open.
     pub(crate) fn answer(&mut self, service: usize, node: u8, request: &Value, draw: u32) -> Value {
-        self.requests += 1;
         let draw = if self.is_recovering { 0 } else { draw as usize };
         // A key may be any JSON.
         let mut key = request["key"].clone();
         key.sort_all_objects();
-        let request = Request { body: request, key: key.to_string(), rules: self.rules };
+        let request = Request { body: request, key: key.to_string() };
         match SERVICES[service] {
             "lin-kv" => {
                 let (reply, written) = request.apply(self.linearizable.get(&request.key));
@@ -69,7 +48,7 @@ impl Services {
                 reply
             }
             "seq-kv" => self.sequential.answer(node, &request, draw),
-            "lww-kv" => self.eventual.answer(&request, draw, self.requests),
+            "lww-kv" => self.eventual.answer(&request, draw),
             _ if request.body["type"] == "ts" => {
                 self.timestamps += 1;
                 json!({ "type": "ts_ok", "ts": self.timestamps - 1 })
@@ -83,7 +62,6 @@ impl Services {
 struct Request<'a> {
     body: &'a Value,
     key: String,
-    rules: Rules,
 }
 
 impl<'a> Request<'a> {
@@ -98,9 +76,6 @@ impl<'a> Request<'a> {
             (Some("write"), _) => (json!({ "type": "write_ok" }), Some(&body["value"])),
             (Some("cas"), _) if current.map_or(creates, |current| current == from) => {
                 (json!({ "type": "cas_ok" }), Some(&body["to"]))
-            }
-            (Some("cas"), Some(current)) if !self.rules.has_maelstrom_error_texts => {
-                error(22, &format!("expected {from}, but had {current}"))
             }
             (Some("cas"), Some(current)) => error(22, &format!("current value {current} is not {from}")),
             (Some("read" | "cas"), None) => error(20, "key does not exist"),

@@ -1,7 +1,7 @@
 //! `seq-kv`. All nodes see one order of states, each at its own pace. A request that changes nothing in a
 //! past state may be answered there, even a write; any other acts on the newest.
 
-use super::{FEW_STATES, Request, STATES};
+use super::{Request, STATES};
 use serde_json::Value;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -30,17 +30,11 @@ impl Sequential {
     pub(super) fn answer(&mut self, node: u8, request: &Request<'_>, draw: usize) -> Value {
         let seen = self.seen.get(&node).copied().unwrap_or_default();
         let behind = self.newest - seen.state;
-        let back = if !request.rules.seq_remembers_all_states {
-            (draw % FEW_STATES).min(behind)
-        } else if seen.stale < STATES {
-            draw % (behind + 1)
-        } else {
-            0
-        };
+        let back = if seen.stale < STATES { draw % (behind + 1) } else { 0 };
         let state = self.newest - back;
         let current = self.value(&request.key, state);
         let (reply, written) = request.apply(current);
-        if written.is_none() || (written == current && request.rules.seq_skips_idle_writes) {
+        if written.is_none() || written == current {
             self.seen.insert(node, Seen { state, stale: if back > 0 { seen.stale + 1 } else { 0 } });
             return reply;
         }

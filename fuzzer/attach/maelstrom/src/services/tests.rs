@@ -1,13 +1,7 @@
 //! Each service with requests of several nodes.
 
 use super::{SERVICES, STATES, Services};
-use misrule_world::Settings;
 use serde_json::{Value, json};
-
-fn services(rules: &str) -> Services {
-    let given = [("rules".to_owned(), rules.to_owned())];
-    Services::new(&Settings::resolve(&crate::settings::common(), &given).unwrap())
-}
 
 fn ask(services: &mut Services, service: &str, node: u8, request: &Value, draw: u32) -> Value {
     let service = SERVICES.iter().position(|known| *known == service).unwrap();
@@ -20,7 +14,7 @@ fn write(value: u32) -> Value {
 
 #[test]
 fn a_linearizable_store_has_only_its_newest_state() {
-    let mut services = services("2");
+    let mut services = Services::default();
     let read = json!({ "type": "read", "key": "x" });
     let cas = |from, to| json!({ "type": "cas", "key": "x", "from": from, "to": to });
     for (request, expected) in [
@@ -42,7 +36,7 @@ fn a_linearizable_store_has_only_its_newest_state() {
 
 #[test]
 fn a_sequential_store_may_answer_late_but_never_goes_back() {
-    let mut services = services("2");
+    let mut services = Services::default();
     let read = json!({ "type": "read", "key": "x" });
     for value in 1..=3 {
         ask(&mut services, "seq-kv", 0, &write(value), 0);
@@ -57,21 +51,8 @@ fn a_sequential_store_may_answer_late_but_never_goes_back() {
 }
 
 #[test]
-fn the_former_eventual_store_has_four_replicas_that_gossip_in_turn() {
-    let mut services = services("1");
-    let read = json!({ "type": "read", "key": "x" });
-    ask(&mut services, "lww-kv", 0, &write(7), 2);
-    assert_eq!(ask(&mut services, "lww-kv", 0, &read, 0)["code"], 20, "another replica");
-    for _ in 0..8 {
-        ask(&mut services, "lww-kv", 0, &read, 0);
-    }
-    let all = (0..4).map(|replica| ask(&mut services, "lww-kv", 0, &read, replica)["value"].clone());
-    assert_eq!(all.collect::<Vec<_>>(), vec![json!(7); 4]);
-}
-
-#[test]
 fn timestamps_increase() {
-    let mut services = services("2");
+    let mut services = Services::default();
     let ts = json!({ "type": "ts" });
     assert_eq!(ask(&mut services, "lin-tso", 0, &ts, 0)["ts"], 0);
     assert_eq!(ask(&mut services, "lin-tso", 1, &ts, 0)["ts"], 1);
@@ -83,18 +64,16 @@ fn read(services: &mut Services, service: &str, node: u8, draw: u32) -> Value {
 
 #[test]
 fn a_write_that_changes_nothing_may_act_on_a_past_state() {
-    for (rules, expected) in [("2", 2), ("1", 1)] {
-        let mut services = services(rules);
-        ask(&mut services, "seq-kv", 0, &write(1), 0);
-        ask(&mut services, "seq-kv", 1, &json!({ "type": "cas", "key": "x", "from": 1, "to": 2 }), 0);
-        assert_eq!(ask(&mut services, "seq-kv", 0, &write(1), 1)["type"], "write_ok");
-        assert_eq!(read(&mut services, "seq-kv", 1, 0), expected);
-    }
+    let mut services = Services::default();
+    ask(&mut services, "seq-kv", 0, &write(1), 0);
+    ask(&mut services, "seq-kv", 1, &json!({ "type": "cas", "key": "x", "from": 1, "to": 2 }), 0);
+    assert_eq!(ask(&mut services, "seq-kv", 0, &write(1), 1)["type"], "write_ok");
+    assert_eq!(read(&mut services, "seq-kv", 1, 0), 2);
 }
 
 #[test]
 fn a_cas_that_would_change_a_past_state_meets_the_newest() {
-    let mut services = services("2");
+    let mut services = Services::default();
     ask(&mut services, "seq-kv", 0, &write(1), 0);
     ask(&mut services, "seq-kv", 0, &write(2), 0);
     let cas = |to| json!({ "type": "cas", "key": "x", "from": 1, "to": to });
@@ -105,7 +84,7 @@ fn a_cas_that_would_change_a_past_state_meets_the_newest() {
 
 #[test]
 fn repeated_reads_reach_the_newest_state_and_in_a_recovery_the_first_does() {
-    let mut services = services("2");
+    let mut services = Services::default();
     for value in 1..=100 {
         ask(&mut services, "seq-kv", 0, &write(value), 0);
     }
@@ -119,7 +98,7 @@ fn repeated_reads_reach_the_newest_state_and_in_a_recovery_the_first_does() {
 
 #[test]
 fn replicas_disagree_until_they_gossip_or_recover() {
-    let mut services = services("2");
+    let mut services = Services::default();
     for (value, replica) in [(1, 1), (2, 1), (3, 0)] {
         ask(&mut services, "lww-kv", 0, &write(value), replica);
     }

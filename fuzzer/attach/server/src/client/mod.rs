@@ -31,10 +31,8 @@ pub(crate) struct Surroundings<'a> {
     /// The nodes that the client asks in turn.
     pub(crate) servers: &'a [NodeId],
     pub(crate) templates: &'a BTreeMap<String, Template>,
-    pub(crate) keeps_cookies: bool,
     /// The host name of each node.
     pub(crate) hosts: &'a [String],
-    pub(crate) follows_redirects: bool,
     /// How often a node's server has ended. `None` while it shuts down.
     pub(crate) ends_of: &'a dyn Fn(NodeId) -> Option<u32>,
 }
@@ -119,10 +117,8 @@ impl Connections {
             template.add_header("cookie", cookie);
         }
         // Servers build the address of a redirect from this header.
-        if around.follows_redirects {
-            let host = if server == me { "localhost" } else { &hosts[usize::from(server)] };
-            template.add_header("host", format!("{host}:{port}"));
-        }
+        let host = if server == me { "localhost" } else { &hosts[usize::from(server)] };
+        template.add_header("host", format!("{host}:{port}"));
         let bytes = template.encode(protocol, &request, me)?;
         let peer = (address_of(state, server.into()), port).into();
         let socket = if server == me {
@@ -181,7 +177,7 @@ impl Connections {
             } else {
                 state.close_socket(exchange.socket);
             }
-            if around.keeps_cookies && around.protocol == Protocol::Http {
+            if around.protocol == Protocol::Http {
                 self.session.take_cookies(&exchange.received);
             }
             if !exchange.is_broken {
@@ -222,7 +218,7 @@ impl Exchange {
                 other => break other,
             }
         };
-        if around.follows_redirects && self.follow_redirect(state, around, session).is_some() {
+        if self.follow_redirect(state, around, session).is_some() {
             return self.poll(state, around, session);
         }
         let has_ended = last != Err(Errno::WOULD_BLOCK);
@@ -264,7 +260,7 @@ impl Exchange {
             None => state.peer_address(self.socket).map_or(self.peer.ip(), |peer| peer.ip()),
         };
         let node = state.node_at(ip)?;
-        if around.keeps_cookies && around.protocol == Protocol::Http {
+        if around.protocol == Protocol::Http {
             session.take_cookies(&self.received);
         }
         if let Some(cookie) = session.cookie() {

@@ -7,14 +7,12 @@ mod own;
 mod reader;
 mod requests;
 mod roles;
-mod rules;
 mod settings;
 
 pub(crate) use node::{Client, NodeConfig, STOP_FAULTS};
 pub(crate) use operations::Action;
 pub(crate) use requests::{STATUS, is_write, sample};
 pub(crate) use roles::Kind;
-pub(crate) use rules::Rules;
 pub(crate) use settings::{settings, workloads};
 
 use crate::antithesis::Prefix;
@@ -62,7 +60,6 @@ pub(crate) struct Config {
     pub(crate) logs_packets: bool,
     /// The workload's first operation that writes.
     pub(crate) write_operation: Option<u8>,
-    pub(crate) rules: Rules,
     allows_failpoints: bool,
     pub(crate) tests_retry: bool,
     /// The time of day of the first boot, if the user has chosen it.
@@ -78,11 +75,11 @@ fn set_of<T>(items: &[T], is_meant: impl Fn(&T) -> bool) -> u64 {
     items.iter().enumerate().map(|(at, item)| u64::from(is_meant(item)) << at).sum()
 }
 
-fn read_nodes(reader: &Reader<'_>, rules: Rules) -> Result<Vec<NodeConfig>, SetupError> {
+fn read_nodes(reader: &Reader<'_>) -> Result<Vec<NodeConfig>, SetupError> {
     let mut roles = reader.table("roles")?;
     roles::add_for_tests(&mut roles, reader);
     let (layout, readers) = roles::lay_out(reader.settings, &roles)?;
-    let nodes = (0..).zip(readers).map(|(node, reader)| NodeConfig::read(reader, &layout, node, rules));
+    let nodes = (0..).zip(readers).map(|(node, reader)| NodeConfig::read(reader, &layout, node));
     let mut nodes = nodes.collect::<Result<Vec<_>, _>>()?;
     if reader.settings.is_on("antithesis") || nodes.iter().any(|node| !node.commands.is_empty()) {
         nodes.iter_mut().for_each(NodeConfig::listen_to_assertions);
@@ -142,8 +139,7 @@ impl Config {
             return Err(SetupError::of_contract("servers have their own clock; remove `clock=within`"));
         }
         let reader = Reader { settings, role: None };
-        let rules = Rules::numbered(settings.integer("rules"));
-        let nodes = read_nodes(&reader, rules)?;
+        let nodes = read_nodes(&reader)?;
         let entry = read_workload(&reader, &nodes)?;
         let own = OwnOperation::all(&reader)?;
         let templates = requests::templates(&reader, entry, &own, &nodes)?;
@@ -182,9 +178,7 @@ impl Config {
             patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },
             logs_packets: settings.word("packets") == "log",
             write_operation: requests::write_operation(entry, settings),
-            rules,
-            allows_failpoints: rules.may_have_failpoints
-                && contract.allows_server_fault(ServerFault::Failpoint),
+            allows_failpoints: contract.allows_server_fault(ServerFault::Failpoint),
             tests_retry: settings.is_on("tests-retry"),
             date: reader.text("date").as_deref().map(read_date).transpose()?,
             only_prepares: false,

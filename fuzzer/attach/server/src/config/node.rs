@@ -2,7 +2,6 @@
 
 use super::reader::{Reader, invalid};
 use super::roles::{self, Kind, TESTS};
-use super::rules::Rules;
 use crate::antithesis::Prefix;
 use crate::client::Protocol;
 use crate::template::Layout;
@@ -178,7 +177,7 @@ impl NodeReader<'_> {
         self.reader.table("env")?.into_iter().map(read).collect()
     }
 
-    fn overlays(&self, kind: Option<Kind>, rules: Rules) -> Result<Overlays, SetupError> {
+    fn overlays(&self, kind: Option<Kind>) -> Result<Overlays, SetupError> {
         // The working directory belongs to the node, and a database must not find the data of a native run.
         if self.tests().is_some() && kind != Some(Kind::App) && self.reader.text("node").is_some() {
             let why = "they can share a node only with a server that has `kind = \"app\"`; or use `roles`";
@@ -188,7 +187,7 @@ impl NodeReader<'_> {
         let project = runs_in_project.then(project_directory).transpose();
         let project =
             project.map_err(|why| self.reader.invalid("kind", format_args!("the project: {why}")))?;
-        Ok(Overlays::new(rules.has_writable_run, rules.has_full_machine, project))
+        Ok(Overlays::new(project))
     }
 
     fn mounts(&self) -> Result<Vec<(PathBuf, PathBuf)>, SetupError> {
@@ -219,12 +218,7 @@ fn stopping_faults(commands: &BTreeMap<String, (Prefix, Program)>) -> Vec<String
 }
 
 impl NodeConfig {
-    pub(super) fn read(
-        reader: Reader<'_>,
-        layout: &Layout,
-        node: NodeId,
-        rules: Rules,
-    ) -> Result<Self, SetupError> {
+    pub(super) fn read(reader: Reader<'_>, layout: &Layout, node: NodeId) -> Result<Self, SetupError> {
         let lacks = |name| reader.text(name).is_none();
         match reader.role.map(|(name, _)| format!("roles.{name}")) {
             _ if !lacks("node") || !lacks("template") || !lacks("tests") && reader.role.is_none() => {}
@@ -265,15 +259,13 @@ impl NodeConfig {
                 hosts: layout.hosts.clone(),
                 mounts: own.mounts()?,
                 has_outbox: false,
-                is_full: rules.has_full_machine,
-                overlays: own.overlays(kind, rules)?,
+                overlays: own.overlays(kind)?,
             },
             faults: roles::faults(&reader)?,
         })
     }
 
-    /// Tells the node's programs where their assertions go. It is not the default, because further variables
-    /// would change the traces of stored schedules.
+    /// Tells the node's programs where their assertions go.
     pub(super) fn listen_to_assertions(&mut self) {
         self.site.has_outbox = true;
         self.env.push(("ANTITHESIS_SDK_LOCAL_OUTPUT".to_owned(), OUTBOX.to_owned()));

@@ -52,8 +52,7 @@ impl Action {
     }
 }
 
-/// The operations, in the order of the vocabulary. The tail of a stored schedule draws by that order, so new
-/// kinds come last.
+/// The operations, in the order of the vocabulary.
 pub(super) struct Operations(pub(super) Vec<(Operation, Action)>);
 
 impl Operations {
@@ -72,9 +71,7 @@ impl Operations {
             all.push((Operation { name, argument, weight }, Action::Workload));
         }
         let jumps = settings.integer("jumps") as u32;
-        // The tail of a stored schedule draws by this weight.
-        let weight = u16::from(jumps > 0 && settings.integer("rules") == 3);
-        let jump = |name| Operation { name, argument: Argument::Below(jumps + 1), weight };
+        let jump = |name| Operation { name, argument: Argument::Below(jumps + 1), weight: 0 };
         all.extend([
             (Operation { name: "kill", argument: Argument::None, weight: 0 }, Action::Kill),
             (jump("clock-ahead"), Action::ShiftDate(1)),

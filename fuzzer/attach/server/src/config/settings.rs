@@ -59,7 +59,6 @@ pub(crate) fn settings() -> Vec<Setting> {
             "quiet",
             "with log, it lists the system calls that Linux answers",
         ),
-        Setting::integer("rules", 3, 5, 5, "3 and 4 replay the schedules of earlier releases"),
     ];
     all.extend(of_own_system());
     for setting in workloads().flat_map(|entry| (entry.settings)()) {

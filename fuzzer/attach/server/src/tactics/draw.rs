@@ -52,8 +52,8 @@ pub(super) fn draw_failpoint(
     })
 }
 
-/// The faults that [`any`] draws. The tail of a stored schedule must keep drawing the same choices, so
-/// another fault can join them only under a new value of the setting `rules`.
+/// The faults that [`any`] draws. The tail of a schedule is drawn from them, so a new one changes what
+/// each tail does.
 const IN_TAILS: [ServerFault; 9] = {
     use ServerFault::{ClockJump, Damage, Disorder, Failpoint, Kill, Pause, Stall, Stop, Wipe};
     [Pause, Stall, Disorder, Kill, Stop, ClockJump, Wipe, Damage, Failpoint]

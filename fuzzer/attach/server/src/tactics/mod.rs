@@ -12,7 +12,7 @@ mod tests;
 use copier::ServerCopier;
 use episodes::Episodes;
 use misrule_engine::sampler::{Sampler, Tuning, one_of};
-use misrule_engine::{Copier, Examination, Minimizer, Numbers, Participants, Tactics, draw_value};
+use misrule_engine::{Copier, Examination, Minimizer, Numbers, Participants, Tactics};
 use misrule_world::failpoint::{self, Failpoint, FunctionId, Then};
 use misrule_world::scenario::Subject;
 use misrule_world::{
@@ -86,11 +86,7 @@ impl Tactics for ServerTactics {
         Some(Box::new(Episodes::new(tuning, enabled, rng)))
     }
 
-    /// The vocabulary's draws are only the earlier spellings of two faults.
     fn draw(&self, weights: &FaultWeights, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if enabled.cluster()?.spells_faults_as_draws() {
-            return Some(draw_value(enabled, rng));
-        }
         draw::any(weights, enabled, rng)
     }
 

@@ -70,8 +70,6 @@ pub(crate) struct Facts {
     pub(crate) has_been_operated: bool,
     /// Whether a server has exited as `may-exit` allows.
     pub(crate) has_had_allowed_exit: bool,
-    /// Whether either of those two can excuse that no node serves.
-    pub(crate) excuses_total_outage: bool,
 
     /// Whether all nodes take part in the phase, and whether clients ask all of them.
     pub(crate) is_whole: bool,
@@ -184,7 +182,7 @@ fn with_none(facts: &Facts) -> Verdict {
     // A server may refuse to serve from a disk that has failed.
     if facts.has_lacked || facts.has_bad_disk {
         Verdict::Inconclusive(Doubt::NoneServes)
-    } else if may_be_meant && facts.excuses_total_outage {
+    } else if may_be_meant {
         Verdict::Inconclusive(Doubt::Operated)
     } else {
         Verdict::Stall

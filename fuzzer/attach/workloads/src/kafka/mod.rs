@@ -4,7 +4,6 @@ mod final_polls;
 mod log;
 
 use crate::keys::{self, Keys};
-use crate::rules::Rules;
 use crate::{Entry, Invocation, Session, Subject, WELL_FORMED, Workload, field, list, malformed, violated};
 use final_polls::{FinalPolls, Unseen};
 use log::Log;
@@ -93,7 +92,6 @@ enum Open {
 
 #[derive(Clone)]
 struct Kafka {
-    rules: Rules,
     keys: Keys,
     logs: BTreeMap<u32, Log>,
     clients: BTreeMap<Session, Client>,
@@ -117,33 +115,21 @@ fn map(value: &Value) -> Option<&Value> {
 
 impl Kafka {
     fn new(settings: &Settings) -> Self {
-        let rules = Rules::of(settings);
         let keys = Keys::of(settings);
         let (logs, clients, open, unseen) = Default::default();
-        Self { rules, keys, logs, clients, open, unseen, final_polls: None, violation: None }
+        Self { keys, logs, clients, open, unseen, final_polls: None, violation: None }
     }
 
-    fn name(&self, key: u32) -> String {
-        if self.rules.names_keys_by_number { key.to_string() } else { format!("k{key}") }
-    }
-
-    fn to_json(&self, offsets: &Offsets) -> Value {
-        offsets.iter().map(|(key, offset)| (self.name(*key), *offset)).collect()
+    fn to_json(offsets: &Offsets) -> Value {
+        offsets.iter().map(|(key, offset)| (key.to_string(), *offset)).collect()
     }
 
     fn log(&mut self, key: u32) -> &mut Log {
-        let name = self.name(key);
-        self.logs.entry(key).or_insert_with(|| Log::new(&name))
+        self.logs.entry(key).or_insert_with(|| Log::new(&key.to_string()))
     }
 
     fn client(&mut self, invocation: Invocation) -> &mut Client {
         self.clients.entry(invocation.session()).or_default()
-    }
-
-    /// The client state that holds the offsets to commit.
-    fn committer(&mut self, invocation: Invocation) -> &mut Client {
-        let node = if self.rules.commits_last_poll { invocation.node } else { 0 };
-        self.client(Invocation { node, ..invocation })
     }
 
     /// Where a poll begins. It is never beyond what this node has shown or listed to this client.
@@ -153,7 +139,6 @@ impl Kafka {
         }
         let client = self.clients.entry(invocation.session()).or_default();
         let offset = |key| match invocation.argument {
-            offset if !self.rules.polls_from_known_offsets => offset.into(),
             FROM_START => 0,
             FROM_COMMITTED => client.listed.get(&key).copied().unwrap_or(0),
             _ => client.next.get(&key).copied().unwrap_or(0),
@@ -171,13 +156,12 @@ impl Kafka {
         let mut count = 0;
         let mut processed = Offsets::new();
         for (&key, &from) in offsets {
-            let pairs = list(&logs[self.name(key)]).and_then(|all| all.iter().map(pair).collect());
+            let pairs = list(&logs[key.to_string()]).and_then(|all| all.iter().map(pair).collect());
             let pairs: Vec<_> =
                 pairs.ok_or_else(|| malformed(invocation, reply, "a list of [offset, message]"))?;
             let offsets: Vec<u64> = pairs.iter().map(|(offset, _)| *offset).collect();
             if offsets.first().is_some_and(|first| *first < from) || !offsets.is_sorted_by(|a, b| a < b) {
                 let node = invocation.node_name();
-                let key = self.name(key);
                 let text =
                     format!("{node} was polled for key {key} from offset {from} on and returned {offsets:?}");
                 return Err(violated(INCREASING, text));
@@ -200,13 +184,8 @@ impl Kafka {
             processed.extend(offsets.last().map(|last| (key, *last)));
             self.client(invocation).next.insert(key, next);
         }
-        let commits_last_poll = self.rules.commits_last_poll;
-        let kept = &mut self.committer(invocation).processed;
-        if commits_last_poll && !processed.is_empty() {
-            kept.clear();
-        }
-        for (key, last) in processed {
-            kept.insert(key, kept.get(&key).map_or(last, |before| last.max(*before)));
+        if !processed.is_empty() {
+            self.client(invocation).processed = processed;
         }
         Ok(Answer::Number(count))
     }
@@ -214,7 +193,7 @@ impl Kafka {
     fn listed(&mut self, invocation: Invocation, keys: &[u32], reply: &Value) -> Result<Answer, Violation> {
         let offsets = field(invocation, reply, "offsets", map)?;
         for key in keys {
-            let offset = &offsets[self.name(*key)];
+            let offset = &offsets[key.to_string()];
             if let Some(offset) = offset.as_u64() {
                 self.log(*key).check_committed(offset)?;
                 self.client(invocation).listed.insert(*key, offset);
@@ -238,25 +217,25 @@ impl Workload for Kafka {
                 let after = self.client(invocation).sent.get(&key).copied();
                 self.log(key).send(message);
                 (
-                    json!({ "type": "send", "key": self.name(key), "msg": message }),
+                    json!({ "type": "send", "key": key.to_string(), "msg": message }),
                     Open::Send { key, message, after },
                 )
             }
             POLL => {
                 let offsets = self.poll_offsets(invocation);
-                (json!({ "type": "poll", "offsets": self.to_json(&offsets) }), Open::Poll(offsets))
+                (json!({ "type": "poll", "offsets": Self::to_json(&offsets) }), Open::Poll(offsets))
             }
             COMMIT => {
-                let offsets = self.committer(invocation).processed.clone();
+                let offsets = self.client(invocation).processed.clone();
                 for (key, offset) in &offsets {
                     self.log(*key).commit(*offset);
                 }
-                let body = json!({ "type": "commit_offsets", "offsets": self.to_json(&offsets) });
+                let body = json!({ "type": "commit_offsets", "offsets": Self::to_json(&offsets) });
                 return (!offsets.is_empty()).then_some(body);
             }
             _ => {
                 let keys: Vec<u32> = self.keys.in_use().collect();
-                let names: Value = keys.iter().map(|key| self.name(*key)).collect();
+                let names: Value = keys.iter().map(u32::to_string).collect();
                 (json!({ "type": "list_committed_offsets", "keys": names }), Open::List(keys))
             }
         };
@@ -276,7 +255,6 @@ impl Workload for Kafka {
                 if let Some(after) = after.filter(|after| *after > offset) {
                     let node = invocation.node_name();
                     let client = invocation.client_name();
-                    let key = self.name(key);
                     let text = format!(
                         "{node} gave {client}'s sends to key {key} the offsets {after} and then {offset}"
                     );

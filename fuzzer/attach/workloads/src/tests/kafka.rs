@@ -1,6 +1,6 @@
 //! Logs.
 
-use super::{Client, V1, breaks, keyed};
+use super::{Client, breaks, keyed};
 use misrule_world::Answer;
 use serde_json::{Value, json};
 
@@ -81,7 +81,6 @@ fn polls_begin_where_the_node_has_been() {
     assert!(client.call(0, "committed", 0, &json!({ "offsets": { "0": 2 } })).is_ok());
     assert_eq!([0, 1, 2, 3].map(|argument| from(&mut client, 0, argument)["0"].clone()), [0, 2, 3, 3]);
     assert_eq!(from(&mut client, 1, ONWARD)["0"], 0, "another node may be behind");
-    assert_eq!(from(&mut Client::with("kafka", &[V1]), 0, 3), json!({ "k0": 3, "k1": 3 }));
 }
 
 #[test]

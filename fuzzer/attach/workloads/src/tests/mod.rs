@@ -24,8 +24,7 @@ impl Client {
 
     fn with(name: &str, given: &[(&str, &str)]) -> Self {
         let entry = WORKLOADS.iter().find(|entry| entry.name == name).unwrap();
-        let common =
-            vec![Setting::words("names", vec!["n1", "n0"], "n1", ""), Setting::integer("rules", 1, 3, 3, "")];
+        let common = vec![Setting::words("names", vec!["n1", "n0"], "n1", "")];
         let known = [common, (entry.settings)()].concat();
         let given: Vec<_> = given.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
         let settings = Settings::resolve(&known, &given).unwrap();
@@ -66,8 +65,6 @@ impl Client {
         self.hear(node, operation, argument, reply)
     }
 }
-
-const V1: (&str, &str) = ("rules", "1");
 
 fn keyed(key: u8, value: u16) -> u32 {
     Keyed { key, from: 0, value }.argument()
@@ -139,7 +136,6 @@ fn counters_agree_on_a_sum_that_is_possible() {
     client.refuse("add", 4);
     assert!(shows(&mut client, 5).is_ok());
     assert_eq!(client.workload.missing_at(0).as_deref(), Some("the sum 1: it shows 5"));
-    assert_eq!(Client::with("pn-counter", &[V1]).ask(0, "subtract", 1)["delta"], -1);
     assert_eq!(Client::new("g-counter").operations, ["read", "add"]);
 }
 
@@ -170,7 +166,6 @@ fn a_cas_from_what_nobody_wrote_must_fail() {
     assert_eq!(client.workload.on_definite_error(cas, 20), Answer::Failed);
     assert_eq!(client.call(0, "cas", keyed(1, 4), &json!({})), breaks("cas-compares"));
     assert!(client.text.starts_with("n0 "), "{}", client.text);
-    assert_eq!(Client::with("lin-kv", &[V1]).workload.request(cas), None);
 }
 
 #[test]
@@ -237,7 +232,6 @@ fn neighbors_are_those_of_the_topology() {
         assert_eq!(neighbors(&[("topology", topology)], 5), expected, "{topology}");
         assert_eq!(neighbors(&[("topology", topology)], 1), "", "{topology}");
     }
-    assert_eq!(neighbors(&[V1], 5), "13 024 1 04 13");
 }
 
 #[test]

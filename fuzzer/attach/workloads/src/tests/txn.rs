@@ -1,20 +1,15 @@
 //! Transactions on registers and lists.
 
-use super::{Client, V1, breaks, keyed};
+use super::{Client, breaks, keyed};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 #[test]
 fn transactions_see_all_of_another_or_nothing() {
-    see_all_or_nothing(&[]);
-    see_all_or_nothing(&[V1]);
-}
-
-fn see_all_or_nothing(given: &[(&str, &str)]) {
     let write = json!({ "txn": [["w", 0, 5], ["w", 1, 5]] });
     let read = |one: Value, other: Value| json!({ "txn": [["r", 0, one], ["r", 1, other]] });
     let strict = "transactions-are-serializable";
-    let mut client = Client::with("txn-rw-register", given);
+    let mut client = Client::new("txn-rw-register");
     assert_eq!(client.ask(0, "read-all", 0)["txn"], json!([["r", 0, null], ["r", 1, null]]));
     assert!(client.hear(0, "read-all", 0, &read(Value::Null, Value::Null)).is_ok());
     assert!(client.call(0, "write-all", 5, &write).is_ok());
@@ -22,7 +17,7 @@ fn see_all_or_nothing(given: &[(&str, &str)]) {
     assert_eq!(client.call(1, "read-all", 0, &read(5.into(), Value::Null)), breaks(strict));
 
     // Another may still write when the first has read; then the value is old, and nobody can tell.
-    let mut client = Client::with("txn-rw-register", given);
+    let mut client = Client::new("txn-rw-register");
     client.ask(0, "write-all", 5);
     assert!(client.call(1, "read-all", 0, &read(Value::Null, Value::Null)).is_ok());
     assert!(client.hear(0, "write-all", 5, &write).is_ok());
@@ -36,7 +31,7 @@ fn see_all_or_nothing(given: &[(&str, &str)]) {
 
 #[test]
 fn committed_reads_may_be_old_but_not_dirty() {
-    let given = [("isolation", "read-committed"), V1];
+    let given = [("isolation", "read-committed")];
     let write = |value: u32| json!({ "txn": [["w", 0, value], ["w", 1, value]] });
     let read = |one: Value, other: Value| json!({ "txn": [["r", 0, one], ["r", 1, other]] });
     let dirty = "reads-are-committed";
@@ -48,11 +43,11 @@ fn committed_reads_may_be_old_but_not_dirty() {
 
     let mut client = Client::with("txn-rw-register", &given);
     client.ask(0, "write-twice", keyed(0, 7));
-    assert_eq!(client.call(0, "read-all", 0, &read(1_000_007.into(), Value::Null)), breaks(dirty));
+    assert_eq!(client.call(0, "read-all", 0, &read(7.into(), Value::Null)), breaks(dirty));
     assert!(client.text.starts_with("G1b"), "{}", client.text);
 
     let mut client = Client::with("txn-rw-register", &given);
-    let missed = json!({ "txn": [["w", 0, 1_000_007], ["w", 0, 7], ["r", 0, null]] });
+    let missed = json!({ "txn": [["w", 0, 7], ["w", 0, 8], ["r", 0, null]] });
     assert_eq!(client.call(0, "write-twice", keyed(0, 7), &missed), breaks(dirty));
 
     // Two transactions that each read what the other wrote.

@@ -1,10 +1,8 @@
 //! `txn-rw-register` and `txn-list-append`: transactions on registers or lists. `misrule-history` checks
 //! their history by cycles in its dependency graph.
 
-mod order_search;
 mod requests;
 
-use crate::rules::Rules;
 use crate::{Entry, Invocation, Session, Subject, WELL_FORMED, Workload, keys, violated};
 use misrule_history::transactions::{Kind, Model, check};
 use misrule_history::{History, Limits, Outcome, Verdict};
@@ -64,12 +62,7 @@ pub(crate) const REGISTERS: Entry = Entry {
     guarantee: STRICT.1,
     make: |settings| {
         let isolation = Model::find(settings.word(ISOLATION)).unwrap_or(Model::STRICT_SERIALIZABLE);
-        let transactions = Transactions::new(Kind::RwRegister, isolation, settings);
-        let is_strict = transactions.models == [Model::STRICT_SERIALIZABLE];
-        if is_strict && !Rules::of(settings).checks_registers_by_cycles {
-            return Box::new(order_search::OrderSearch::new(transactions.requests));
-        }
-        Box::new(transactions)
+        Box::new(Transactions::new(Kind::RwRegister, isolation, settings))
     },
     settings: || {
         let words =
@@ -94,9 +87,8 @@ struct Transactions {
     processes: BTreeMap<Session, u64>,
     /// By call: the process and the transaction.
     open: BTreeMap<u32, (u64, Vec<MicroOp>)>,
-    /// How long the history was at the last check, and up to which length each reply is checked.
+    /// How long the history was at the last check.
     checked: usize,
-    each_reply_max: usize,
     is_undecided: bool,
 }
 
@@ -113,11 +105,6 @@ impl Transactions {
             processes: BTreeMap::new(),
             open: BTreeMap::new(),
             checked: 0,
-            each_reply_max: if Rules::of(settings).checks_long_histories_less_often {
-                EACH_REPLY_MAX
-            } else {
-                usize::MAX
-            },
             is_undecided: false,
         }
     }
@@ -183,7 +170,7 @@ impl Workload for Transactions {
         }
         self.end(process, &parts, Outcome::Ok(result));
         let length = self.invocations.len();
-        if length <= self.each_reply_max || length > self.checked + self.checked / 8 {
+        if length <= EACH_REPLY_MAX || length > self.checked + self.checked / 8 {
             self.final_check().map_or(Ok(()), Err)?;
         }
         Ok(Answer::Nothing)

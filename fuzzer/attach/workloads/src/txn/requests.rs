@@ -1,7 +1,6 @@
 //! Builds the transaction for an operation, and fills in its reads from the reply.
 
 use crate::keys::{self, Keys};
-use crate::rules::Rules;
 use crate::{Invocation, field, list, malformed};
 use misrule_history as history;
 use misrule_history::Outcome;
@@ -15,9 +14,6 @@ const WRITE_ALL: u8 = 1;
 const UPDATE: u8 = 2;
 const READ_ONE_WRITE_OTHER: u8 = 3;
 const WRITE_TWICE: u8 = 4;
-
-/// Unless values increase, a write that its own transaction overwrites has a value of at least this.
-const OVERWRITTEN: u32 = 1_000_000;
 
 const fn keyed(name: &'static str) -> Operation {
     Operation { name, argument: Argument::Keyed { keys: 2, values: KeyedValues::Fresh }, weight: 1 }
@@ -61,13 +57,12 @@ pub(super) struct Requests {
     pub(super) kind: Kind,
     keys: Keys,
     length_max: usize,
-    rules: Rules,
 }
 
 impl Requests {
     pub(super) fn new(kind: Kind, settings: &Settings) -> Self {
         let length_max = settings.integer(super::LENGTH) as usize;
-        Self { kind, keys: Keys::of(settings), length_max, rules: Rules::of(settings) }
+        Self { kind, keys: Keys::of(settings), length_max }
     }
 
     pub(super) fn parts(&mut self, invocation: Invocation) -> Vec<MicroOp> {
@@ -80,10 +75,8 @@ impl Requests {
             WRITE_ALL => vec![(0, Some(invocation.argument)), (1, Some(invocation.argument))],
             UPDATE => vec![(slot, None), (slot, Some(value))],
             READ_ONE_WRITE_OTHER => vec![(slot, None), (slot ^ 1, Some(value))],
-            WRITE_TWICE => {
-                let first = if self.rules.values_increase { value } else { OVERWRITTEN + value };
-                vec![(slot, Some(first)), (slot, Some(value)), (slot, None)]
-            }
+            // The second write gets the next value.
+            WRITE_TWICE => vec![(slot, Some(value)), (slot, Some(value)), (slot, None)],
             _ => {
                 let seed = invocation.argument;
                 let step =
@@ -134,9 +127,7 @@ impl Requests {
         }
         for (at, (part, received)) in parts.iter_mut().zip(received).enumerate() {
             let unchanged = if matches!(part, MicroOp::Read(..)) { 2 } else { 3 };
-            if self.rules.checks_repeated_operations
-                && (0..unchanged).any(|field| received[field] != sent[at][field])
-            {
+            if (0..unchanged).any(|field| received[field] != sent[at][field]) {
                 return Err(wrong());
             }
             if let MicroOp::Read(_, value) = part {

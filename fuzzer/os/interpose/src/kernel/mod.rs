@@ -33,9 +33,6 @@ pub trait Kernel: Send + Sync {
     /// Takes a thread that `pthread_create` has created, and that has not run yet.
     fn add_thread(&self, thread: Thread);
 
-    /// Whether the node's threads get IDs that repeat with the schedule.
-    fn repeats_thread_ids(&self) -> bool;
-
     /// The running thread has reached the point that [`points::stop_at`] has named.
     fn preempt(&self, may_switch: bool);
 
@@ -50,9 +47,6 @@ pub trait Kernel: Send + Sync {
 
     /// Reports that the real machine is out of a resource that the node needs. The text names the cause.
     fn report_shortage(&self, what: String);
-
-    /// Whether the schedule was recorded when libc's rarer functions still reached the real machine.
-    fn has_legacy_libc(&self) -> bool;
 
     /// A call has unwound, which a C function must not. It fails with `EIO` instead.
     fn unwound(&self);
@@ -144,16 +138,6 @@ fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
 /// Whether the running code belongs to a node that has a kernel.
 pub(crate) fn is_present() -> bool {
     KERNEL.get().is_some() && CONTEXT.with(ThreadContext::is_inside)
-}
-
-/// See [`Kernel::has_legacy_libc`].
-pub(crate) fn has_legacy_libc() -> bool {
-    current(|kernel| kernel.has_legacy_libc()) == Some(true)
-}
-
-/// Whether the node whose code runs has a kernel that answers libc's rarer functions too.
-pub(crate) fn has_whole_libc() -> bool {
-    current(|kernel| kernel.has_legacy_libc()) == Some(false)
 }
 
 /// Asks the kernel of the node whose code runs; `None` if there is none.

@@ -211,7 +211,7 @@ fn look_up(name: &CStr) -> *mut c_void {
 /// The function that the trampoline jumps to. If that refuses the call, it gets the call's name as its first
 /// argument.
 extern "C" fn target(entry: &Entry, first_argument: &mut *const c_char) -> *const c_void {
-    if !kernel::has_whole_libc() {
+    if !kernel::is_present() {
         return entry.real();
     }
     if [refused as *const c_void, refused_with_null as *const c_void].contains(&entry.instead) {

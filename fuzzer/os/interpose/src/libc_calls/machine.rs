@@ -105,7 +105,7 @@ replace! {
         unsafe { prlimit64(process, kind, ptr::null(), old) }
     };
     fn uname(names: *mut libc::utsname) -> c_int, |here, next| {
-        if !kernel::has_whole_libc() {
+        if !kernel::is_present() {
             watch(here, Kind::Machine, "uname", "uname");
             return next();
         }

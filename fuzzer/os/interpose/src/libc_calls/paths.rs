@@ -51,7 +51,7 @@ simulate! {
         if is_simulated(fd) => put_stat(status(fd)?, out)
     }
     eaccess | euidaccess: (path: *const c_char, mode: c_int) -> c_int, {
-        reads path as "access", if kernel::has_whole_libc() => status_at(AT_FDCWD, path).map(|_| 0)
+        reads path as "access", if kernel::is_present() => status_at(AT_FDCWD, path).map(|_| 0)
     }
     access: (path: *const c_char, mode: c_int) -> c_int, {
         reads path as "access", if kernel::is_present() => status_at(AT_FDCWD, path).map(|_| 0)
@@ -61,11 +61,11 @@ simulate! {
         if kernel::is_present() => read_link(AT_FDCWD, path, out, count)
     }
     faccessat: (folder: c_int, path: *const c_char, mode: c_int, flags: c_int) -> c_int, {
-        reads path as "access", if kernel::has_whole_libc() => status_at(folder, path).map(|_| 0)
+        reads path as "access", if kernel::is_present() => status_at(folder, path).map(|_| 0)
     }
     readlinkat: (folder: c_int, path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
         reads path as "fs::read_link",
-        if kernel::has_whole_libc() => read_link(folder, path, out, count)
+        if kernel::is_present() => read_link(folder, path, out, count)
     }
     // Before libc 2.36, `dlsym` finds an old `realpath` that takes no null.
     realpath: (path: *const c_char, out: *mut c_char) -> *mut c_char, {
@@ -153,7 +153,7 @@ simulate! {
     }
 
     lutimes | lchmod: (path: *const c_char, second: size_t) -> c_int, {
-        if kernel::has_whole_libc() => at(AT_FDCWD, path, OnPath::Touch)
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
     }
     chown | lchown | utimes | utime: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)

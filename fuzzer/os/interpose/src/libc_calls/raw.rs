@@ -56,9 +56,6 @@ unsafe fn by_number(here: &ThreadContext, number: c_long, all: [c_long; 6]) -> O
         }
         // Unlike libc's function, the system call returns the size of the mask.
         if number == libc::SYS_sched_getaffinity {
-            if kernel::has_legacy_libc() {
-                return None;
-            }
             libc::sched_getaffinity(all[0] as _, all[1] as _, all[2] as _);
             return Some(all[1]);
         }

@@ -67,7 +67,7 @@ struct Trial {
 }
 
 fn tried(layout: Layout, seed: u64) -> Option<Trial> {
-    let runtime = Runtime::with_layout(Some(layout), Builder::new_current_thread(), Some(seed)).ok()?;
+    let runtime = Runtime::with_layout(Some(layout), Builder::new_current_thread(), seed).ok()?;
     let order = Arc::new(Mutex::new(Vec::new()));
     let draws = runtime.block_on(async {
         let tasks = [0, 1, 2].map(|number| {

@@ -97,18 +97,17 @@ pub fn seed_thread() {
 }
 
 impl Runtime {
-    /// Builds a runtime. `watch`, and the `select!` of tokio and of `futures`, draw from `seed`, if there is
-    /// one.
+    /// Builds a runtime. `watch`, and the `select!` of tokio and of `futures`, draw from `seed`.
     ///
     /// # Errors
     /// Those of tokio's builder.
-    pub fn new(builder: Builder, seed: Option<u64>) -> io::Result<Self> {
-        seed.into_iter().for_each(futures::seed);
+    pub fn new(builder: Builder, seed: u64) -> io::Result<Self> {
+        futures::seed(seed);
         Self::with_layout(layout::found(), builder, seed)
     }
 
-    fn with_layout(layout: Option<Layout>, mut builder: Builder, seed: Option<u64>) -> io::Result<Self> {
-        layout.zip(seed).inspect(|(layout, seed)| layout.seed(&mut builder, *seed));
+    fn with_layout(layout: Option<Layout>, mut builder: Builder, seed: u64) -> io::Result<Self> {
+        layout.inspect(|layout| layout.seed(&mut builder, seed));
         let runtime = local::build(&mut builder)?;
         // SAFETY: this word of every runtime that is not running is a pointer.
         let address = |path: Path| unsafe {

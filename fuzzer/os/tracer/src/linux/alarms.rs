@@ -68,8 +68,6 @@ impl Tracer {
                 timers.set(TimerId::Alarm, (!seconds.is_zero()).then_some(timer), now);
                 left.as_nanos().div_ceil(1_000_000_000) as i64
             }
-            // Stored schedules of programs other than servers rely on timers of CPU time that never fire.
-            libc::SYS_setitimer | libc::SYS_getitimer if counts_cpu && self.server.is_none() => 0,
             libc::SYS_setitimer | libc::SYS_getitimer if call.rdi as u32 > libc::ITIMER_PROF as u32 => {
                 -i64::from(EINVAL)
             }
@@ -95,10 +93,9 @@ impl Tracer {
     fn use_posix_timer(&mut self, id: Id) -> io::Result<i64> {
         let call = self.thread(id).call;
         let now = self.clock.now();
-        let is_full = self.is_full();
         let timers = &mut self.process_of(id).timers;
         let Some(timer) = timers.posix(call.rdi as c_int) else { return Ok(-i64::from(EINVAL)) };
-        if number(&call) == libc::SYS_timer_getoverrun && is_full {
+        if number(&call) == libc::SYS_timer_getoverrun {
             return Ok(i64::from(timer.overruns).min(c_int::MAX.into()));
         }
         if number(&call) == libc::SYS_timer_delete {
@@ -115,8 +112,7 @@ impl Tracer {
         if rdi as c_int > libc::CLOCK_TAI {
             return Err(EINVAL);
         }
-        // Stored schedules of programs other than servers rely on timers of CPU time that fire in a sleep.
-        let counts_cpu = self.server.is_some() && Clock::shows_cpu_time(rdi as c_int);
+        let counts_cpu = Clock::shows_cpu_time(rdi as c_int);
         let timer_signals = &mut self.process_of(id).timers.signals;
         let own = timer_signals.iter().position(Option::is_none).unwrap_or(timer_signals.len());
         let number = c_int::try_from(own).or(Err(libc::EAGAIN))?;

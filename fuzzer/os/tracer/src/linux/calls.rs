@@ -100,7 +100,7 @@ impl Tracer {
         match timeout {
             None if number(&call) != libc::SYS_sched_yield => {
                 let time = if number(&call) == libc::SYS_nanosleep { call.rdi } else { call.rdx };
-                let is_unreadable = self.is_full() && self.thread(id).tid.read::<16>(time).is_err();
+                let is_unreadable = self.thread(id).tid.read::<16>(time).is_err();
                 self.answer(id, -i64::from(if is_unreadable { libc::EFAULT } else { libc::EINVAL }));
             }
             Some(Timeout { deadline, .. }) if deadline > self.clock.now() + YIELD_MAX => {

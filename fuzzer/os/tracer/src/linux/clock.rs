@@ -61,10 +61,9 @@ struct Pages {
     words: Words,
     /// The wall-clock time at the start, in nanoseconds.
     date: AtomicU64,
-    /// What monotonic clocks add to the time, in nanoseconds. It wraps if the machine has booted late.
+    /// What monotonic clocks and the processor's counter add to the time, in nanoseconds. It wraps if the
+    /// machine has booted late.
     uptime: u64,
-    /// The same for the processor's counter, which `rdtsc` reads.
-    counter: u64,
 }
 
 /// A change of the time of day.
@@ -87,18 +86,17 @@ impl Clock {
     /// # Errors
     /// The system has no memory or file descriptor for it.
     pub fn new(seed: u64) -> io::Result<Self> {
-        Self::with_origins(seed, nanoseconds(UPTIME), nanoseconds(UPTIME))
+        Self::with_uptime(seed, nanoseconds(UPTIME))
     }
 
     /// The clock of a machine that boots again at the time `now`. Its monotonic clocks start over, and so
-    /// does the processor's counter unless `keeps_counter` is set.
+    /// does the processor's counter, from which Go seeds its scheduler.
     ///
     /// # Errors
     /// As for [`new`](Self::new).
-    pub fn rebooted(seed: u64, now: Duration, keeps_counter: bool) -> io::Result<Self> {
+    pub fn rebooted(seed: u64, now: Duration) -> io::Result<Self> {
         let uptime = nanoseconds(UPTIME_AFTER_REBOOT).wrapping_sub(nanoseconds(now));
-        let counter = if keeps_counter { nanoseconds(UPTIME) } else { uptime };
-        let clock = Self::with_origins(seed, uptime, counter)?;
+        let clock = Self::with_uptime(seed, uptime)?;
         clock.advance_to(now);
         Ok(clock)
     }
@@ -108,18 +106,18 @@ impl Clock {
     /// # Errors
     /// As for [`new`](Self::new).
     pub fn copy(&self) -> io::Result<Self> {
-        let copy = Self::with_origins(0, self.0.uptime, self.0.counter)?;
+        let copy = Self::with_uptime(0, self.0.uptime)?;
         copy.0.date.store(self.0.date.load(Relaxed), Relaxed);
         copy.set(self.reading());
         copy.shift_date(0).map(|()| copy)
     }
 
-    fn with_origins(seed: u64, uptime: u64, counter: u64) -> io::Result<Self> {
+    fn with_uptime(seed: u64, uptime: u64) -> io::Result<Self> {
         let date = DATE + Duration::from_secs(seed % YEAR_SECONDS);
         let file = File::from(memfd_create("misrule-clock", MemfdFlags::CLOEXEC)?);
         file.set_len(LENGTH)?;
         let words = Words::map(&file, PASSED - START)?;
-        let clock = Self(Arc::new(Pages { file, words, date: nanoseconds(date).into(), uptime, counter }));
+        let clock = Self(Arc::new(Pages { file, words, date: nanoseconds(date).into(), uptime }));
         for (address, bytes) in [
             (GET_TIME, get_time()),
             (SYSCALL, vec![0x0f, 0x05]),
@@ -198,7 +196,7 @@ impl Clock {
 
     /// Reads the processor's counter for a program. It counts nanoseconds.
     pub(super) fn read_counter(&self) -> u64 {
-        nanoseconds(self.read(libc::CLOCK_PROCESS_CPUTIME_ID)).wrapping_add(self.0.counter)
+        nanoseconds(self.read(libc::CLOCK_PROCESS_CPUTIME_ID)).wrapping_add(self.0.uptime)
     }
 
     fn shown(&self, id: i32, time: Duration) -> Duration {

@@ -79,11 +79,12 @@ const OF_SERVERS: &[c_long] = &[
     libc::SYS_capset, libc::SYS_ioprio_get,
 ];
 
-/// The options of `prctl` that stop only on a full machine.
+/// The options of `prctl` that stop in a server.
 #[rustfmt::skip]
-const OPTIONS_OF_FULL_MACHINE: [c_int; 8] = [
+const STOPPED_OPTIONS: [c_int; 9] = [
     libc::PR_GET_TSC, libc::PR_SET_TSC, libc::PR_GET_NO_NEW_PRIVS, libc::PR_SET_NO_NEW_PRIVS,
     libc::PR_SET_DUMPABLE, libc::PR_SET_SECCOMP, libc::PR_SET_SECUREBITS, libc::PR_CAPBSET_DROP,
+    libc::PR_SET_PDEATHSIG,
 ];
 
 /// The flags of `clone` that would make a namespace of the real machine.
@@ -106,19 +107,16 @@ fn common() -> Rules {
 }
 
 /// The filter of a server, which stops nearly all calls. It is to lie at `address`.
-pub(super) fn for_server(address: u64, stops_allocations: bool, is_full: bool) -> Vec<u8> {
+pub(super) fn for_server(address: u64, stops_allocations: bool) -> Vec<u8> {
     let mut rules = common();
-    for value in OPTIONS_OF_FULL_MACHINE.into_iter().filter(|_| is_full) {
+    for value in STOPPED_OPTIONS {
         rules.add(&[libc::SYS_prctl], Equals { argument: 0, value }, Stop);
     }
-    rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_PDEATHSIG }, Stop);
     // A breakpoint destroys what these calls set, so the tracer has to see them.
     rules.add(&[libc::SYS_rt_sigaction], Equals { argument: 0, value: libc::SIGTRAP }, Stop);
     rules.add(&[libc::SYS_rt_sigprocmask, libc::SYS_rt_sigreturn], Always, Stop);
-    // The tracer could no longer read the memory of a process that is not dumpable.
-    rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_DUMPABLE }, Fail(0));
     rules.add(&[libc::SYS_clone], HasAll { argument: 0, flags: libc::CLONE_UNTRACED }, Stop);
-    for flags in NAMESPACES.into_iter().filter(|_| is_full) {
+    for flags in NAMESPACES {
         rules.add(&[libc::SYS_clone], HasAll { argument: 0, flags }, Stop);
     }
     rules.add(PROCESS_LOCAL, Always, Allow);

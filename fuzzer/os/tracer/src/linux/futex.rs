@@ -44,7 +44,7 @@ impl Tracer {
                 }
             }
             libc::FUTEX_CMP_REQUEUE if tid.read::<4>(address).is_err() => -EFAULT,
-            libc::FUTEX_CMP_REQUEUE if self.is_full() && is_shared && tid.read::<4>(r8).is_err() => -EFAULT,
+            libc::FUTEX_CMP_REQUEUE if is_shared && tid.read::<4>(r8).is_err() => -EFAULT,
             libc::FUTEX_CMP_REQUEUE if tid.read(address).ok() != Some((r9 as u32).to_le_bytes()) => -EAGAIN,
             // Waiters must tolerate spurious wakeups, so a requeue can wake them instead of moving them.
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => {
@@ -67,7 +67,7 @@ impl Tracer {
                 let left = most.saturating_sub(woken.cast_unsigned());
                 match woken + self.wake_vectors(Some(process), address, is_shared, left) {
                     // Linux looks up the page only for a shared futex.
-                    0 if is_shared && self.is_full() && tid.read::<4>(address).is_err() => -EFAULT,
+                    0 if is_shared && tid.read::<4>(address).is_err() => -EFAULT,
                     woken => woken,
                 }
             }
@@ -90,7 +90,7 @@ impl Tracer {
             (is_alike(address, at) && bits & wanted != 0).then_some((thread, address, (wait.ticket, *id)))
         });
         // Reading the mappings is slow.
-        if !self.identity.shares_futexes_exactly || alike.clone().all(|(it, ..)| it.process == process) {
+        if alike.clone().all(|(it, ..)| it.process == process) {
             return None;
         }
         let place = Mapping::shared_place(tid, at)?;

@@ -29,12 +29,6 @@ pub trait SyscallHandler: Debug + Send {
         false
     }
 
-    /// Whether the tracer also simulates what the first machines lacked, such as affinities, job control and
-    /// the errors of invalid calls. Stored schedules rely on its absence.
-    fn is_full(&self) -> bool {
-        false
-    }
-
     /// A signal ends a thread's [wait](Outcome::Wait). Returns the result of its call if that is complete
     /// already, so that the signal must not make it fail.
     fn interrupted(&mut self, _thread: u32, _memory: Memory) -> Option<i64> {

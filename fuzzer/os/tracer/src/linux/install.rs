@@ -36,7 +36,7 @@ impl Tracer {
         let mut vector: Vec<_> = pairs.map(|pair| [pair as u64, (pair >> 64) as u64]).collect();
         for pair in &mut vector {
             match *pair {
-                [libc::AT_SYSINFO_EHDR, start] => redirect(tid, start, self.identity.reads_date_quickly)?,
+                [libc::AT_SYSINFO_EHDR, start] => redirect(tid, start)?,
                 // Otherwise the program would start with real entropy.
                 [libc::AT_RANDOM, address] => _ = self.fill_randomly(tid, address, 16)?,
                 [libc::AT_UID..=libc::AT_EGID, _] if self.server.is_some() => pair[1] = NOBODY.into(),
@@ -51,7 +51,7 @@ impl Tracer {
     /// Installs the filter and the trap for `rdtsc` in the first process. All others inherit them.
     pub(super) fn confine(&mut self, id: Id) -> io::Result<()> {
         let filter = match &self.server {
-            Some(server) => filter::for_server(clock::SCRATCH, server.watches_allocations, server.is_full),
+            Some(server) => filter::for_server(clock::SCRATCH, server.watches_allocations),
             None => filter::for_program(clock::SCRATCH),
         };
         assert!(filter.len() <= clock::SCRATCH_BYTES, "the filter fits in the scratch memory");
@@ -79,14 +79,13 @@ impl Tracer {
 
 /// Overwrites the first bytes of the vDSO's functions. Without a vDSO, a program makes calls that the filter
 /// stops.
-fn redirect(tid: Tid, start: u64, reads_date_quickly: bool) -> io::Result<()> {
-    static PATCHES: [OnceLock<Option<Vec<Patch>>>; 2] = [const { OnceLock::new() }; 2];
-    let known = &PATCHES[usize::from(reads_date_quickly)];
-    let patches = if let Some(patches) = known.get() {
+fn redirect(tid: Tid, start: u64) -> io::Result<()> {
+    static PATCHES: OnceLock<Option<Vec<Patch>>> = OnceLock::new();
+    let patches = if let Some(patches) = PATCHES.get() {
         patches
     } else {
         let image = own_vdso()?;
-        known.get_or_init(|| patches(&image, reads_date_quickly))
+        PATCHES.get_or_init(|| patches(&image))
     };
     let patches = patches.as_ref().ok_or(io::ErrorKind::Unsupported)?;
     patches.iter().try_for_each(|(offset, code)| tid.patch(start + offset, *code))
@@ -105,18 +104,17 @@ fn own_vdso() -> io::Result<Vec<u8>> {
 /// An offset in the vDSO, and what to write there.
 type Patch = (u64, [u8; 8]);
 
-fn patches(image: &[u8], reads_date_quickly: bool) -> Option<Vec<Patch>> {
+fn patches(image: &[u8]) -> Option<Vec<Patch>> {
     let elf = object::read::elf::ElfFile64::<object::Endianness>::parse(image).ok()?;
     let jump = |address: u64| {
         let [a, b, c, d, ..] = address.to_le_bytes();
         // mov eax, address; jmp rax
         [0xb8, a, b, c, d, 0xff, 0xe0, 0x90]
     };
-    let date = |code, call| if reads_date_quickly { jump(code) } else { clock::system_call(call) };
     let functions = [
         ("__vdso_clock_gettime", jump(clock::GET_TIME)),
-        ("__vdso_gettimeofday", date(clock::TIME_OF_DAY, libc::SYS_gettimeofday)),
-        ("__vdso_time", date(clock::SECONDS, libc::SYS_time)),
+        ("__vdso_gettimeofday", jump(clock::TIME_OF_DAY)),
+        ("__vdso_time", jump(clock::SECONDS)),
         ("__vdso_getcpu", clock::system_call(libc::SYS_getcpu)),
     ];
     // mov rax, -ENOSYS; ret. Only newer kernels have it.

@@ -35,7 +35,7 @@ impl Tracer {
         }
         let mut process = self.thread(id).process;
         if flags & libc::CLONE_THREAD == 0 {
-            let is_sibling = flags & libc::CLONE_PARENT != 0 && self.is_full();
+            let is_sibling = flags & libc::CLONE_PARENT != 0;
             let own = self.process_of(id);
             let forked = own.child(tid, if is_sibling { own.parent } else { process });
             self.tasks.processes.insert(child, forked);

@@ -2,7 +2,7 @@
 
 use super::debug::Core;
 use super::effort::Effort;
-use super::handler::{Shared, SyscallHandler, lock};
+use super::handler::{Shared, SyscallHandler};
 use super::limits::Limits;
 use super::namespace::{Life, Namespace};
 use super::thread::Id;
@@ -52,7 +52,6 @@ pub(super) struct Server {
     /// Whether the real machine limits memory, so that allocations may fail.
     pub(super) watches_allocations: bool,
     pub(super) kills: Kills,
-    pub(super) is_full: bool,
     /// Whether a thread has ever waited in `futex_waitv`. Until then, no wake looks for such waiters.
     pub(super) has_futex_vectors: bool,
     /// The signals that the program has queued itself, each with the sender that it has claimed.
@@ -67,7 +66,6 @@ pub(super) struct Server {
 impl Server {
     pub(super) fn new(node: Node, program: Id) -> Self {
         let limits = Limits::default();
-        let is_full = lock(&node.handler).is_full();
         Self {
             program,
             namespace: node.namespace,
@@ -76,7 +74,6 @@ impl Server {
             announced_changes: 0,
             watches_allocations: limits.is_short_of(Resource::As) || limits.is_short_of(Resource::Data),
             kills: Kills::default(),
-            is_full,
             has_futex_vectors: false,
             queued: BTreeSet::new(),
             effort: Effort::default(),

@@ -65,12 +65,12 @@ fn mask_of_call(Thread { tid, call, .. }: &Thread) -> Option<u64> {
     Some(word_at(*tid, address)? & !bit(libc::SIGKILL))
 }
 
-/// The wait that a signal would end. A thread that is about to retry its call still counts as waiting, on a
-/// full machine even if it is paused there.
-fn wait_of(thread: &Thread, is_full: bool) -> Option<&Wait> {
+/// The wait that a signal would end. A thread that is about to retry its call still counts as waiting,
+/// even if it is paused there.
+fn wait_of(thread: &Thread) -> Option<&Wait> {
     let is_paused = thread.awaited() == Some(Awaited::Paused { is_in_call: true });
     match &thread.earlier {
-        Some((earlier, place)) if is_full && is_paused && *place == thread.call.rsp => Some(earlier),
+        Some((earlier, place)) if is_paused && *place == thread.call.rsp => Some(earlier),
         Some((earlier, _)) if !thread.is_at_call => thread.wait().or(Some(earlier)),
         _ => thread.wait(),
     }
@@ -88,10 +88,10 @@ impl Tracer {
         for (id, thread) in self.tasks.threads.iter().filter(|(_, thread)| !thread.is_stopped) {
             let masks = Masks::of(thread.tid)?;
             pending |= masks.pending;
-            let wait = wait_of(thread, self.is_full())
+            let wait = wait_of(thread)
                 .filter(|wait| !matches!(wait.awaited, Awaited::Child(_) | Awaited::Failpoint));
             let mut unblocked = masks.pending & !masks.blocked;
-            if unblocked != 0 && wait.is_some_and(|wait| wait.is_in_handler) && self.is_full() {
+            if unblocked != 0 && wait.is_some_and(|wait| wait.is_in_handler) {
                 unblocked &= !mask_of_call(thread).unwrap_or(0);
             }
             if let Some(wait) = wait.filter(|_| unblocked != 0) {
@@ -111,8 +111,8 @@ impl Tracer {
                 self.with_handler(|handler| result = handler.interrupted(id, memory));
                 result
             }
-            Awaited::Kernel { .. } if self.is_full() => self.take_awaited_signal(id, unblocked)?,
-            Awaited::Nothing if self.is_full() => {
+            Awaited::Kernel { .. } => self.take_awaited_signal(id, unblocked)?,
+            Awaited::Nothing => {
                 let tid = self.thread(id).tid;
                 wait.timeout.filter(|timeout| timeout.cannot_report(tid)).map(|_| -i64::from(libc::EFAULT))
             }

@@ -57,7 +57,6 @@ impl Findings {
 
 #[derive(Clone, Debug)]
 pub(super) struct Tracer {
-    pub(super) identity: Identity,
     pub(super) tasks: Tasks,
     pub(super) pacing: Pacing,
     pub(super) wakeups: Wakeups,
@@ -92,7 +91,6 @@ impl Tracer {
         root.seize().inspect_err(|_| drop((child.kill(), child.wait())))?;
         let id = first_id(identity.number);
         let mut tracer = Self {
-            identity,
             tasks: Tasks::new(root, id),
             pacing: Pacing::new(clock.now(), !identity.polls_steadily),
             wakeups: Wakeups { changes: 0, signals: Signals::None, date: clock.date() },

@@ -107,7 +107,7 @@ impl Machine {
     /// reaction to a sync that fails.
     pub(super) fn stop_instead_of_exit(&self, may_stay: bool) {
         // An abort may come from inside the kernel, as when memory runs out.
-        if !self.state.try_lock().is_ok_and(|state| state.is_dead && state.rules.crashes_fail_calls) {
+        if !self.state.try_lock().is_ok_and(|state| state.is_dead && !state.hides_crashes) {
             return;
         }
         if may_stay {

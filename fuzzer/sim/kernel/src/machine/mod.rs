@@ -152,8 +152,8 @@ impl Machine {
 
     /// Whether this thread holds a mutex of C code. Another thread would block on it inside libc, and the
     /// holder would never run again. That thread may even belong to another node, since nodes share statics.
-    fn must_keep_turn(&self) -> bool {
-        kernel::holds_c_mutex() && self.with(|state| state.rules.keeps_turn_in_c_mutex)
+    fn must_keep_turn() -> bool {
+        kernel::holds_c_mutex()
     }
 
     /// Blocks the current thread.
@@ -191,7 +191,7 @@ impl Machine {
 
     /// Lets the schedule run something else before the current thread makes a file call.
     fn before_file_call(&self) {
-        if self.must_keep_turn() {
+        if Self::must_keep_turn() {
             return;
         }
         match self.with(|state| if state.threads.running.is_some() { state.disorder.below(4) } else { 0 }) {
@@ -227,7 +227,7 @@ impl Machine {
                 if is_stuck {
                     self.hooks.is_stuck(Stuck::Sleep);
                 }
-                let counts = !is_stuck || self.with(|state| state.rules.crashes_fail_calls);
+                let counts = !is_stuck || self.with(|state| !state.hides_crashes);
                 // The error ends a thread that sleeps in a loop: the standard library panics.
                 let ends = counts && self.with(State::has_slept_enough) && !std::thread::panicking();
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
@@ -316,9 +316,7 @@ impl Kernel for Machine {
 
     fn add_thread(&self, thread: Thread) {
         self.hooks.spawns();
-        if self.with(|state| state.rules.preempts_threads) {
-            kernel::watch_for_spins();
-        }
+        kernel::watch_for_spins();
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
         self.with(|state| {
             // It may have the ID of one that has ended.
@@ -326,10 +324,6 @@ impl Kernel for Machine {
             state.threads.waiting.push_back(waiting);
             state.threads.has_spawned = true;
         });
-    }
-
-    fn repeats_thread_ids(&self) -> bool {
-        self.with(|state| state.rules.repeats_thread_ids)
     }
 
     fn preempt(&self, may_switch: bool) {
@@ -353,10 +347,6 @@ impl Kernel for Machine {
 
     fn report_shortage(&self, what: String) {
         self.with(|state| _ = state.shortage.get_or_insert(what));
-    }
-
-    fn has_legacy_libc(&self) -> bool {
-        self.with(|state| !state.rules.diverts_rare_libc_calls)
     }
 
     fn unwound(&self) {

@@ -32,7 +32,7 @@ impl Machine {
         let (preemption, next, is_dead) = self
             .with(|state| (state.threads.planned.take(), state.threads.planned.next_point(), state.is_dead));
         points::stop_at(next);
-        let may_switch = may_switch && !is_dead && !std::thread::panicking() && !self.must_keep_turn();
+        let may_switch = may_switch && !is_dead && !std::thread::panicking() && !Self::must_keep_turn();
         let Some(preemption) = preemption.filter(|_| may_switch) else { return };
         self.with(|state| state.threads.rotate(preemption.skipped));
         if self.is_on_main_thread() {
@@ -60,7 +60,7 @@ impl Machine {
     }
 
     pub(super) fn end_slice_of_thread(&self) {
-        if !self.with(|state| state.rules.preempts_threads) || self.must_keep_turn() {
+        if Self::must_keep_turn() {
             return;
         }
         if !self.is_on_main_thread() {
@@ -79,7 +79,7 @@ impl Machine {
     /// Ends the slice of a thread that spins without instrumentation. Each such slice takes real time, so
     /// nothing stays held back.
     pub(super) fn end_spin(&self) {
-        if !self.with(|state| state.rules.preempts_threads) || self.must_keep_turn() {
+        if Self::must_keep_turn() {
             return;
         }
         self.with(|state| {

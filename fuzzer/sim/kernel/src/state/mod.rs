@@ -5,7 +5,6 @@
 pub(crate) mod descriptors;
 pub mod files;
 pub mod net;
-mod rules;
 pub(crate) mod threads;
 
 use crate::disorder::Disorder;
@@ -19,8 +18,6 @@ use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
 use threads::Threads;
-
-pub use rules::Rules;
 
 /// An error number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,8 +47,9 @@ pub struct Setup {
     pub me: NodeId,
     /// How many nodes there are.
     pub nodes: NodeId,
-    /// Its rules.
-    pub rules: Rules,
+    /// Whether its writes, syncs and sends appear to succeed after its crash point. They have no effect
+    /// either way.
+    pub hides_crashes: bool,
     /// Its disk.
     pub disk: DiskHandle,
     /// The real files that it may read.
@@ -67,7 +65,7 @@ pub struct Setup {
 pub struct State {
     pub(crate) me: NodeId,
     pub(crate) nodes: NodeId,
-    pub(crate) rules: Rules,
+    pub(crate) hides_crashes: bool,
     pub(crate) now: Duration,
     /// The choices inside this step.
     pub disorder: Disorder,
@@ -92,15 +90,15 @@ pub struct State {
 
 impl State {
     pub(crate) fn new(setup: Setup) -> Self {
-        let Setup { me, nodes, rules, disk, shared, seed, now } = setup;
+        let Setup { me, nodes, hides_crashes, disk, shared, seed, now } = setup;
         Self {
             me,
             nodes,
-            rules,
+            hides_crashes,
             now,
             disorder: Disorder::default(),
             net: Network::new(seed),
-            files: Files::new(disk, shared, rules),
+            files: Files::new(disk, shared),
             threads: Threads::default(),
             #[cfg(target_os = "linux")]
             descriptors: Descriptors::new(me, seed),
@@ -126,11 +124,6 @@ impl State {
     pub fn begin(&mut self, disorder: u32) {
         self.disorder = Disorder::new(disorder);
         self.files.missing = None;
-    }
-
-    /// The node's rules.
-    pub fn rules(&self) -> Rules {
-        self.rules
     }
 
     /// How many nodes there are.
@@ -187,10 +180,7 @@ impl State {
     /// up.
     pub(crate) fn pretends(&self) -> bool {
         let holds_up_step = self.threads.main_futex.is_some() && !self.threads.are_ending;
-        !self.rules.crashes_fail_calls
-            || holds_up_step
-            || self.threads.main_unwinds
-            || std::thread::panicking()
+        self.hides_crashes || holds_up_step || self.threads.main_unwinds || std::thread::panicking()
     }
 
     /// Whether a file was used or bytes were sent since the last call.

@@ -1,7 +1,7 @@
 //! Shared memory. Its segments are files in memory that end with their program.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::layout::{NOBODY, record};
+use crate::layout::record;
 use crate::node::ipc::segments::Segment;
 use crate::node::ipc::{OWNERS, Object};
 use crate::state::SimulatedSyscalls;
@@ -22,15 +22,13 @@ const LOCKED: u32 = 0o2000;
 
 impl SimulatedSyscalls {
     pub(crate) fn shmget(&mut self, call: &mut Call<'_>, key: c_int, size: u64, flags: c_int) -> Result {
-        let is_full = self.site.is_full;
         let id = match self.segments.find(key, flags)? {
-            Some(id) if is_full && size > self.segments.get(id)?.body.size => return fail(EINVAL),
+            Some(id) if size > self.segments.get(id)?.body.size => return fail(EINVAL),
             Some(id) => id,
-            None if is_full && size == 0 || i64::try_from(size).is_err() => return fail(EINVAL),
+            None if size == 0 || i64::try_from(size).is_err() => return fail(EINVAL),
             None => {
                 let segment = Segment { size, creator: call.process, ..Segment::default() };
-                let most = if is_full { SEGMENTS_MAX } else { usize::MAX };
-                self.segments.add(key, flags, self.date_in_seconds(call), most, segment)?
+                self.segments.add(key, flags, self.date_in_seconds(call), SEGMENTS_MAX, segment)?
             }
         };
         Ok(count(id as usize))
@@ -38,7 +36,7 @@ impl SimulatedSyscalls {
 
     pub(crate) fn shmat(&mut self, call: &mut Call<'_>, id: c_int, address: Address, flags: c_int) -> Result {
         let date = self.date_in_seconds(call);
-        let only_reads = flags & libc::SHM_RDONLY != 0 && self.site.is_full;
+        let only_reads = flags & libc::SHM_RDONLY != 0;
         let segment = &mut self.segments.get(id)?.body;
         if segment.memory.is_none() {
             let memory = memory_file().map_err(Error::Lost)?;
@@ -52,17 +50,11 @@ impl SimulatedSyscalls {
         let place = call.real(S::close, &[number]).and(mapped)?;
         segment.last_user = call.process;
         segment.attached = date;
-        segment.places.extend((!self.site.is_full).then_some(place as u64));
         self.process(call.process).attachments.insert(place as u64, id);
         Ok(count(place))
     }
 
     pub(crate) fn shmdt(&mut self, call: &mut Call<'_>, address: Address) -> Result {
-        if !self.site.is_full {
-            let mut all = self.segments.objects.values().map(|it| &it.body);
-            let segment = all.rfind(|it| it.places.contains(&address)).ok_or(Error::Code(EINVAL))?;
-            return call.real(S::munmap, &[address, segment.size]).map(count);
-        }
         let id = self.process(call.process).attachments.remove(&address).ok_or(Error::Code(EINVAL))?;
         let date = self.date_in_seconds(call);
         let segment = &mut self.segments.get(id)?.body;
@@ -100,9 +92,6 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn shmctl(&mut self, call: &mut Call<'_>, id: c_int, command: c_int, out: Address) -> Result {
-        if !self.site.is_full {
-            return self.control_plain_segment(call, id, command, out);
-        }
         let date = self.date_in_seconds(call);
         match command {
             libc::IPC_INFO | SHM_INFO => return self.describe_segments(call, command, out),
@@ -122,20 +111,6 @@ impl SimulatedSyscalls {
             _ => return fail(EINVAL),
         }
         DONE
-    }
-
-    /// `shmctl` on a machine that is not full, where nobody counts who has a segment attached.
-    fn control_plain_segment(&mut self, call: &Call<'_>, id: c_int, command: c_int, out: Address) -> Result {
-        let size = self.segments.get(id)?.body.size;
-        match command {
-            libc::IPC_RMID => self.segments.hide(id).and(DONE),
-            libc::IPC_STAT => {
-                let status =
-                    record!(shmid_ds { shm_perm.uid: NOBODY, shm_perm.mode: 0o600, shm_segsz: size });
-                call.write(out, &status).and(DONE)
-            }
-            _ => Err(Error::Unsupported("this command")),
-        }
     }
 
     fn describe_segment(&mut self, call: &Call<'_>, id: c_int, out: Address) -> Result<()> {

@@ -25,9 +25,6 @@ pub struct Site {
     pub mounts: Vec<(PathBuf, PathBuf)>,
     /// Whether programs can write to [`OUTBOX`].
     pub has_outbox: bool,
-    /// Whether the machine has what the first ones lacked, such as `io_setup`, inotify, multicast, a DNS
-    /// server, a fixed order of an epoll's real events, and the errors of many invalid calls.
-    pub is_full: bool,
     /// The real directories in which programs can make files.
     pub overlays: Overlays,
 }

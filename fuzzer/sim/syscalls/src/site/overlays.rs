@@ -29,7 +29,7 @@ pub struct Overlays {
 
 impl Overlays {
     /// Programs start in the `project`, if there is one, and its new files go to [`DATA`].
-    pub fn new(has_run: bool, has_var_and_home: bool, project: Option<PathBuf>) -> Self {
+    pub fn new(project: Option<PathBuf>) -> Self {
         let mut all = Vec::new();
         let mut add = |place: &Path, upper: &str, shows_real| {
             let is_above_own = TEMPORARY.iter().chain([&DATA]).any(|own| Path::new(own).starts_with(place));
@@ -40,15 +40,11 @@ impl Overlays {
         if let Some(project) = &project {
             add(project, DATA, true);
         }
-        if has_run {
-            add("/run".as_ref(), UPPER_OF_RUN, false);
-            add("/var/run".as_ref(), UPPER_OF_RUN, false);
-            add("/var/lock".as_ref(), UPPER_OF_LOCKS, false);
-        }
-        if has_var_and_home {
-            add(&PathBuf::from(std::env::var_os("HOME").unwrap_or_default()), "/var/tmp/.home", true);
-            add("/var".as_ref(), "/var/tmp/.var", true);
-        }
+        add("/run".as_ref(), UPPER_OF_RUN, false);
+        add("/var/run".as_ref(), UPPER_OF_RUN, false);
+        add("/var/lock".as_ref(), UPPER_OF_LOCKS, false);
+        add(&PathBuf::from(std::env::var_os("HOME").unwrap_or_default()), "/var/tmp/.home", true);
+        add("/var".as_ref(), "/var/tmp/.var", true);
         Self { all, project }
     }
 

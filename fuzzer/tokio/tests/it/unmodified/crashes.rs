@@ -177,16 +177,13 @@ fn a_service_that_gives_up_during_the_liveness_phase_is_started_again() {
     };
     let ask = |_| async { tokio::net::TcpStream::connect("127.0.0.1:1").await.map(|_| Answer::Nothing) };
     let target = Service::new("test", 1, main).clients(1, &["put"], ask).target();
-    let campaign = |rules| {
-        misrule_test::Campaign::new(target.clone().contract("tcp,media=write-error").steps_max(50))
-            .set("tokio-rules", rules)
-            .faults("disk=2000,crash=200")
-            .recovery(misrule_test::RecoveryWhen::Always)
-            .seed(1)
-            .executions(60)
-    };
-    campaign("4").run().assert_ok();
-    assert_eq!(crate::views::first_failure(campaign("3")), "recovers-after-heal");
+    misrule_test::Campaign::new(target.contract("tcp,media=write-error").steps_max(50))
+        .faults("disk=2000,crash=200")
+        .recovery(misrule_test::RecoveryWhen::Always)
+        .seed(1)
+        .executions(60)
+        .run()
+        .assert_ok();
 }
 
 #[test]

@@ -102,18 +102,9 @@ mod diverted {
     }
 
     #[test]
-    fn a_schedule_of_former_rules_still_reaches_libc() {
-        use misrule_tokio::Service;
-        for (rules, is_refused) in [("2", false), ("3", true)] {
-            let service = Service::new("test", 1, |_| async {
-                unsafe { libc::pathconf(c"/".as_ptr(), libc::_PC_NAME_MAX) };
-                std::future::pending::<()>().await;
-            });
-            let run = misrule_testing::open(&service.target(), &[("tokio-rules", rules)], "", &[]);
-            let mut world = crate::world::World { run, report: misrule_world::Report::default() };
-            world.reset(1);
-            assert_eq!(error(&world).contains("pathconf"), is_refused, "{}", error(&world));
-        }
+    fn a_rare_function_of_libc_is_refused() {
+        let world = start(1, |_| async { _ = unsafe { libc::pathconf(c"/".as_ptr(), libc::_PC_NAME_MAX) } });
+        assert!(error(&world).contains("pathconf"), "{}", error(&world));
     }
 
     #[test]

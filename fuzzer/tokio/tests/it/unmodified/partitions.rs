@@ -49,11 +49,11 @@ async fn serve(node: Node, server: Server, seen: Seen) -> io::Result<()> {
 }
 
 /// The nodes are connected, and n2 has written into a cut link.
-fn partitioned(rules: &str, server: Server) -> (World, Seen) {
+fn partitioned(server: Server) -> (World, Seen) {
     let seen = Seen::default();
     let shared = seen.clone();
     let target = Service::new("test", 2, move |node| serve(node, server, shared.clone())).target();
-    let run = open(&target, &[("tokio-rules", rules)], "", &[]);
+    let run = open(&target, &[], "", &[]);
     let mut world = World { run, report: Report::default() };
     world.reset(1);
     world.settle();
@@ -67,21 +67,19 @@ fn wait_long(world: &mut World) {
 }
 
 #[test]
-fn a_long_partition_times_a_connection_out_except_under_older_rules() {
-    for (rules, said) in [("3", &["n2: timed out after 10 s"][..]), ("2", &[])] {
-        let (mut world, seen) = partitioned(rules, Server::Waits);
-        wait_long(&mut world);
-        assert_eq!(seen.take(), said);
-        // A peer that sends nothing never finds out.
-        world.step(HEAL);
-        world.settle();
-        assert_eq!(seen.take(), [""; 0]);
-    }
+fn a_long_partition_times_a_connection_out() {
+    let (mut world, seen) = partitioned(Server::Waits);
+    wait_long(&mut world);
+    assert_eq!(seen.take(), ["n2: timed out after 10 s"]);
+    // A peer that sends nothing never finds out.
+    world.step(HEAL);
+    world.settle();
+    assert_eq!(seen.take(), [""; 0]);
 }
 
 #[test]
 fn a_short_partition_breaks_nothing() {
-    let (mut world, seen) = partitioned("3", Server::Waits);
+    let (mut world, seen) = partitioned(Server::Waits);
     world.tick(1);
     world.step(HEAL);
     world.settle();
@@ -92,7 +90,7 @@ fn a_short_partition_breaks_nothing() {
 #[test]
 fn a_peer_that_sends_or_probes_is_reset_after_the_partition() {
     for server in [Server::KeepsAlive, Server::WritesLater] {
-        let (mut world, seen) = partitioned("3", server);
+        let (mut world, seen) = partitioned(server);
         wait_long(&mut world);
         assert_eq!(seen.take().len(), 1);
         world.step(HEAL);

@@ -20,7 +20,7 @@ impl Tracer {
         let tid = thread.tid;
         let process = thread.process;
         let result = match number(&call) {
-            _ if let Some(result) = self.answer_on_full_machine(id, tid, &call) => result,
+            _ if let Some(result) = self.answer_early(id, tid, &call) => result,
             libc::SYS_ptrace => self.trace(id)?,
             libc::SYS_futex_waitv => {
                 self.wait_for_futexes(id);
@@ -59,11 +59,8 @@ impl Tracer {
         Ok(true)
     }
 
-    /// `None` if a full machine handles the call like any other.
-    fn answer_on_full_machine(&mut self, id: Id, tid: Tid, call: &Registers) -> Option<Result<i64, c_int>> {
-        if !self.is_full() {
-            return None;
-        }
+    /// The answer to an invalid call, or to one about job control, scheduling or privileges.
+    fn answer_early(&mut self, id: Id, tid: Tid, call: &Registers) -> Option<Result<i64, c_int>> {
         if let Err(error) = self.check_call(id, tid, call) {
             return Some(Err(error));
         }

@@ -31,11 +31,6 @@ impl Tracer {
         self.server.as_mut().expect("the program is a server")
     }
 
-    /// Whether the program has a [full machine](super::SyscallHandler::is_full).
-    pub(super) fn is_full(&self) -> bool {
-        self.server.as_ref().is_some_and(|server| server.is_full)
-    }
-
     /// Gives the children of a process that has ended to the subreaper that Linux has picked, if any. It
     /// traces them no longer.
     pub(super) fn pass_on_children(&mut self, ended: Id) {
@@ -43,7 +38,7 @@ impl Tracer {
         while let Some((id, _)) = self.tasks.processes.iter().find(|(_, it)| is_tracee(it)) {
             self.release_tracee(*id, Tracing::Off);
         }
-        let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return };
+        let Some(server) = &self.server else { return };
         for (id, child) in self.tasks.processes.iter_mut().filter(|(_, child)| child.parent == ended) {
             if let Some(reaper) = child.tid.status().and_then(|status| self.tasks.ids.get(&status.parent)) {
                 child.parent = *reaper;
@@ -117,7 +112,7 @@ impl Tracer {
     /// Delivers the signals that the program has just caused for its own processes. Those of others were
     /// taken when the step began. A `SIGKILL` waits for the next step, when no call is under way.
     pub(super) fn deliver_own_signals(&mut self) -> io::Result<()> {
-        let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return Ok(()) };
+        let Some(server) = &self.server else { return Ok(()) };
         server.namespace.take_signals(server.program).into_iter().try_for_each(|sent| self.deliver(sent))
     }
 

@@ -76,7 +76,7 @@ impl Tracer {
             _ => (rsi as c_int, 0),
         };
         let receivers = if (0..=SIGNAL_MAX).contains(&signal) { self.receivers(id) } else { Err(EINVAL) };
-        let is_limited = signal >= REAL_TIME && number(&call) != libc::SYS_kill && self.is_full();
+        let is_limited = signal >= REAL_TIME && number(&call) != libc::SYS_kill;
         let receivers = receivers.and_then(|all| {
             if is_limited && all.iter().any(|it| self.has_full_queue(it)) {
                 Err(libc::EAGAIN)
@@ -95,7 +95,6 @@ impl Tracer {
             && receivers.iter().all(|it| it.program == program)
         {
             if info != 0
-                && self.is_full()
                 && let Ok(given) = tid.read(info).map(SignalInfo::from_bytes)
             {
                 self.server().queued.insert((signal, given.sender));
@@ -165,7 +164,7 @@ impl Tracer {
             } else {
                 (Life::Alive, Change::Continued)
             };
-            if self.set_life(to, life) && self.is_full() {
+            if self.set_life(to, life) {
                 self.tasks.processes.entry(to).and_modify(|process| process.unreported = Some(change));
                 self.notify_change();
             }

@@ -9,7 +9,6 @@ use crate::state::{Errno, State};
 use libc::{EINVAL, ENOTDIR, ESPIPE};
 use misrule_abi::{Error, Fd, OnDescriptor, OnSocket, Status};
 use misrule_interpose::kernel;
-use misrule_world::DISK_BYTES_MAX;
 use std::io::SeekFrom;
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -99,18 +98,12 @@ impl Machine {
                 return Ok(self.with(|state| state.seek(id, to))? as usize);
             }
             OnDescriptor::Sync { with_metadata } => self.sync(id, with_metadata)?,
-            OnDescriptor::SetLen(len) | OnDescriptor::Extend(len)
-                if len >= DISK_BYTES_MAX as u64 && !self.with(|state| state.has_links_and_holes()) =>
-            {
-                return Err(Error::Unsupported("files that are set to 64 MiB or more"));
-            }
             OnDescriptor::SetLen(len) => self.with(|state| state.set_len(id, len))?,
             OnDescriptor::Extend(len) => {
                 self.with(
                     |state| if state.file_status(id)?.len < len { state.set_len(id, len) } else { Ok(()) },
                 )?;
             }
-            OnDescriptor::SetTimes(_) if !self.with(|state| state.has_links_and_holes()) => {}
             OnDescriptor::SetTimes([accessed, modified]) => {
                 self.with(|state| {
                     state.inode_of(id).and_then(|inode| state.set_times(inode, accessed, modified))
@@ -137,12 +130,12 @@ impl Machine {
         if !mode.syncs_metadata && self.with(|state| state.files.is_for_processes) {
             return self.with(|state| state.sync_written(id, at, count as u64));
         }
-        self.sync(id, mode.syncs_metadata && self.with(|state| state.has_links_and_holes()))
+        self.sync(id, mode.syncs_metadata)
     }
 
     /// The main thread cannot wait for a later step, so its syncs are done at once.
     fn sync(&self, id: FileId, with_metadata: bool) -> Result<(), Errno> {
-        if self.is_on_main_thread() || self.must_keep_turn() {
+        if self.is_on_main_thread() || Self::must_keep_turn() {
             return self.with(|state| state.sync(id, with_metadata));
         }
         let ticket = self.with(|state| state.ask_for_sync(id, with_metadata))?;

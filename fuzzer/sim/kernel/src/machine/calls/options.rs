@@ -1,6 +1,6 @@
 //! Socket options.
 
-use crate::state::net::control::{IGNORED, Name, is_report};
+use crate::state::net::control::{ABSENT, IGNORED, Name, is_report};
 use crate::state::net::{Family, Options, Protocol, SEND_BUFFER, SocketId};
 use crate::state::{Errno, State};
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
@@ -30,15 +30,8 @@ const INERT: [(Name, i32); 17] = [
     ((IPPROTO_IPV6, libc::IPV6_MTU_DISCOVER), 1),
 ];
 
-/// Options that a program must be ready to do without, since only some kernels have them.
-const ABSENT: [Name; 3] =
-    [(libc::SOL_UDP, libc::UDP_SEGMENT), (libc::SOL_UDP, libc::UDP_GRO), (SOL_SOCKET, libc::SO_TIMESTAMPNS)];
-
-/// Whether it is one of the switches of UDP that earlier rules lack. No datagram is ever fragmented.
-fn is_udp_switch(state: &State, name: Name) -> Result<bool, Errno> {
-    if !state.rules.has_control_messages {
-        return Ok(false);
-    }
+/// Whether it is one of the switches of UDP, which are only stored. No datagram is ever fragmented.
+fn is_udp_switch(name: Name) -> Result<bool, Errno> {
     if ABSENT.contains(&name) {
         return Err(Errno(libc::ENOPROTOOPT));
     }
@@ -66,11 +59,10 @@ fn check_level(state: &mut State, id: SocketId, level: i32) -> Result<(), Errno>
 
 pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> Result<(), Error> {
     check_level(state, id, name.0)?;
-    if is_udp_switch(state, name)? {
+    if is_udp_switch(name)? {
         state.options(id)?.others.insert(name, value.iter().take(4).any(|byte| *byte != 0).into());
         return Ok(());
     }
-    let checks_ranges = state.net.is_full;
     let options = state.options(id)?;
     let short = Errno(libc::EINVAL);
     let int = |at: usize| value.as_chunks().0.get(at).map(|bytes| i32::from_ne_bytes(*bytes)).ok_or(short);
@@ -91,7 +83,7 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
         (SOL_SOCKET, libc::SO_SNDBUF) => options.send_buffer = Some(buffer(4_608)?.unsigned_abs() as usize),
         (IPPROTO_TCP, name @ libc::TCP_KEEPIDLE..=libc::TCP_KEEPCNT) => {
             let most = if name == libc::TCP_KEEPCNT { 127 } else { 32_767 };
-            if checks_ranges && !(1..=most).contains(&int(0)?) {
+            if !(1..=most).contains(&int(0)?) {
                 return Err(Errno(libc::EINVAL).into());
             }
             options.keepalive[name.abs_diff(libc::TCP_KEEPIDLE) as usize] = Some(int(0)?.unsigned_abs());
@@ -106,7 +98,7 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
 
 pub(super) fn get(state: &mut State, id: SocketId, name: Name) -> Result<Vec<u8>, Error> {
     check_level(state, id, name.0).map_err(|_| Errno(libc::EOPNOTSUPP))?;
-    if is_udp_switch(state, name)? {
+    if is_udp_switch(name)? {
         return Ok(state.options(id)?.others.get(&name).unwrap_or(&0).to_ne_bytes().to_vec());
     }
     let (protocol, family) = state.kind_of(id)?;

@@ -30,9 +30,6 @@ impl Machine {
             _ => self.before_file_call(),
         }
         self.with(|state| match on_own_path(state, given, call) {
-            Err(Error::Code(libc::ENOENT)) if only_reads && !state.rules.hides_real_files => {
-                Err(Error::Real(None))
-            }
             Err(Error::Code(libc::ENOENT)) if only_reads && given.at.is_none() => {
                 let real = state.files.shared.real(OsStr::from_bytes(given.path).as_ref());
                 let Some(real) = real.and_then(|real| CString::new(real.into_os_string().into_vec()).ok())
@@ -69,9 +66,6 @@ fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> An
         OnPath::Status(out) => *out = state.status(at)?,
         OnPath::LinkStatus(out) => *out = state.link_status(at)?,
         OnPath::ReadLink(out) => *out = state.read_link(at)?,
-        OnPath::Link { .. } | OnPath::Symlink(_) if !state.has_links_and_holes() => {
-            return Err(Error::Unsupported("links"));
-        }
         OnPath::Link { to, follows } => state.link(at, place(state, to)?, follows)?,
         OnPath::Symlink(target) => state.symlink(target, at)?,
         OnPath::Absolute(out) => *out = state.absolute(at)?,

@@ -12,8 +12,6 @@ use misrule_abi::{Error, Fd, OnSocket};
 use std::net::{Shutdown, SocketAddr};
 use std::time::Duration;
 
-const MULTICAST: Error = Error::Unsupported("multicast");
-
 /// A socket, as one call uses it.
 #[derive(Clone, Copy)]
 struct Used {
@@ -58,14 +56,6 @@ impl Machine {
         })?;
         let id = used.id;
         match call {
-            OnSocket::Bind(to)
-            | OnSocket::Connect(to)
-            | OnSocket::Send { to: Some(to), .. }
-            | OnSocket::SendMessage { to: Some(to), .. }
-                if to.ip().is_multicast() && !self.with(|state| state.net.is_full) =>
-            {
-                return Err(MULTICAST);
-            }
             OnSocket::Send { flags, .. } | OnSocket::Receive { flags, .. } if flags & libc::MSG_OOB != 0 => {
                 return Err(Error::Unsupported("urgent data"));
             }
@@ -109,7 +99,7 @@ impl Machine {
 
     /// Calls `send` while the socket has the options that these control messages ask for.
     fn with_control(&self, used: Used, messages: &[u8], send: impl FnOnce() -> Answer) -> Answer {
-        if used.protocol != Protocol::Udp || !self.with(|state| state.rules.has_control_messages) {
+        if used.protocol != Protocol::Udp {
             return Err(Error::Unsupported("control messages"));
         }
         let replaced = control::replaced_options(control::parse(messages))?;

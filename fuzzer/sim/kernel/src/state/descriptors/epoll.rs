@@ -172,8 +172,7 @@ impl State {
             Object::Device(first) => self.descriptors.devices[&first].cast_unsigned().into(),
             Object::Random => IN | OUT,
         };
-        let aliases = when(events & IN != 0, NORMAL_IN) | when(events & OUT != 0, NORMAL_OUT);
-        events | when(self.files.is_for_processes, aliases)
+        events | when(events & IN != 0, NORMAL_IN) | when(events & OUT != 0, NORMAL_OUT)
     }
 
     /// What `poll` finds for one descriptor.

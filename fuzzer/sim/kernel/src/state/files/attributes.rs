@@ -16,23 +16,17 @@ pub(crate) const START_NANOS: i64 = START.as_nanos() as i64;
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
     pub(super) fn date(&self) -> i64 {
-        let date = if self.rules.has_links_and_holes && !self.files.is_for_processes {
-            START + self.now
-        } else {
-            (self.files.calendar)()
-        };
+        let date = if self.files.is_for_processes { (self.files.calendar)() } else { START + self.now };
         date.as_nanos().try_into().unwrap_or(i64::MAX)
     }
 
     /// Sets the `ctime` of a file to now, and then changes its attributes.
     pub(super) fn update(&mut self, inode: Inode, change: impl FnOnce(&mut FileAttributes)) -> Result<()> {
-        if self.has_links_and_holes() {
-            let date = self.date();
-            let item = &mut self.tree()?.items[inode];
-            item.attributes.changed = date;
-            change(&mut item.attributes);
-            item.file.inspect(|file| file.set_attributes(item.attributes.clone()));
-        }
+        let date = self.date();
+        let item = &mut self.tree()?.items[inode];
+        item.attributes.changed = date;
+        change(&mut item.attributes);
+        item.file.inspect(|file| file.set_attributes(item.attributes.clone()));
         Ok(())
     }
 
@@ -82,12 +76,12 @@ impl State {
         let device = self.files.device;
         let item = &self.tree()?.items[inode];
         let FileAttributes { number, mode, created, accessed, modified, changed, .. } = item.attributes;
-        // A tokio node has such files from the start, and under earlier rules it has only such.
+        // The root and `/tmp` of a tokio node exist from its start.
         let is_undated = created == 0 && !is_for_processes;
         let [created, accessed, modified, changed] = [created, accessed, modified, changed]
             .map(|time| if is_undated && time == 0 { START_NANOS } else { time });
         let links = match &item.directory {
-            Some(directory) if is_for_processes && item.links > 0 => 2 + directory.subdirectories,
+            Some(directory) if item.links > 0 => 2 + directory.subdirectories,
             _ => item.links,
         };
         let device = if is_for_processes { item.device as u32 } else { device };

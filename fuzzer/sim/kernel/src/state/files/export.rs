@@ -1,7 +1,6 @@
 //! Lists a server's disk as its programs see it, without a running node.
 
 use super::tree::{Device, FileType, ROOT, Tree};
-use crate::state::Rules;
 use misrule_world::{FileAttributes, FileContent, StoredFile};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -28,7 +27,7 @@ pub struct Listed {
 /// `Run::stored_files` gives the files of any node between two steps, and `DiskHandle::stored_files` those of
 /// the node that runs.
 pub fn list_disk(files: &[StoredFile]) -> Vec<Listed> {
-    let mut tree = Tree::new(Rules::V3);
+    let mut tree = Tree::new();
     tree.mount_for_processes(0);
     tree.read(files);
     tree.unlink(ROOT, b"dev");

@@ -32,12 +32,12 @@ impl State {
         let name = free_name(found, is_directory)?;
         let tree = self.tree()?;
         tree.permit(found, found.parent, W_OK)?;
-        let id = is_directory.then(|| tree.new_id(found.parent, name));
+        let id = is_directory.then(|| tree.new_id(name));
         let whole = tree.on_disk(found.parent, name, id.as_deref());
         let parent = &tree.items[found.parent];
         let device = parent.device;
         let inherited = if is_directory { parent.attributes.mode & SET_GROUP_ID } else { 0 };
-        let is_stored = device == Device::Disk && (!is_directory || self.rules.has_directories);
+        let is_stored = device == Device::Disk;
         let file = is_stored.then(|| self.on_disk(|disk| disk.create(&whole))).transpose()?;
         let inode = self.tree()?.add_unnamed(file, id);
         self.initialize(inode, device, file_type, permissions | inherited, target)?;
@@ -68,9 +68,6 @@ impl State {
         permissions: u32,
         target: &[u8],
     ) -> Result<()> {
-        if !self.has_links_and_holes() {
-            return Ok(());
-        }
         let has_memory = device == Device::Memory && file_type == FileType::Regular;
         let memory = has_memory.then(|| self.on_machine(memory_file())).transpose()?;
         let date = self.date();
@@ -224,10 +221,8 @@ impl State {
         if let Some(known) = replaced.filter(|_| is_directory) {
             self.remove(to.parent, new, known)?;
         }
-        match names {
-            Some((before, after)) => self.change(|disk| disk.rename(&before, &after))?,
-            None if !self.rules.has_directories => return fail(libc::EOPNOTSUPP),
-            None => {}
+        if let Some((before, after)) = names {
+            self.change(|disk| disk.rename(&before, &after))?;
         }
         self.tree()?.link(to.parent, new, inode);
         self.tree()?.unlink(from.parent, old);

@@ -160,9 +160,7 @@ impl Tree {
             b".." => (Last::DotDot, Some(directory.parent)),
             _ if self.items[parent].links == 0 => return fail(ENOENT),
             // A tokio node's `/tmp` has no name that could be removed, just like `..`.
-            b"tmp" if is_absolute && parent == ROOT && self.rules.has_tmp && entry.is_none() => {
-                (Last::DotDot, Some(TEMPORARY))
-            }
+            b"tmp" if is_absolute && parent == ROOT && entry.is_none() => (Last::DotDot, Some(TEMPORARY)),
             _ => (Last::Name(name.to_vec()), entry),
         };
         Ok(())

@@ -1,4 +1,4 @@
-//! Files and directories on the node's disk. Those of a server also have permissions and times.
+//! Files and directories on the node's disk.
 
 mod attributes;
 mod changes;
@@ -20,7 +20,7 @@ mod touched;
 mod tree;
 mod watches;
 
-use crate::state::{Errno, Result, Rules, State, fail};
+use crate::state::{Errno, Result, State, fail};
 #[cfg(target_os = "linux")]
 pub(crate) use attributes::START_NANOS;
 pub use copy::CopyFile;
@@ -31,7 +31,7 @@ use mirror::Mirror;
 pub use misrule_abi::NewTime;
 use misrule_abi::{Fd, Status};
 pub use misrule_interpose::kernel::{memory_file, memory_files_at};
-use misrule_world::{DiskError, DiskHandle, FileContent, StoredFile, has_caught_panic};
+use misrule_world::{DiskError, DiskHandle, has_caught_panic};
 use open::Open;
 pub use open::{FileId, Lock, Mode};
 pub use paths::Place;
@@ -91,17 +91,15 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    pub(crate) fn new(disk: DiskHandle, shared: Arc<Shared>, rules: Rules) -> Self {
+    pub(crate) fn new(disk: DiskHandle, shared: Arc<Shared>) -> Self {
         // All nodes of all worlds share their statics, and SQLite keeps its locks in one, by device and
         // inode. So each start of a node gets a device of its own. As on Linux, the number itself means
         // nothing.
         static DEVICES: AtomicU32 = AtomicU32::new(1);
-        if rules.has_links_and_holes {
-            disk.keep_holes();
-        }
+        disk.keep_holes();
         Self {
             disk: disk.with_any_name(),
-            device: if rules.has_own_device { DEVICES.fetch_add(1, Ordering::Relaxed) } else { 0 },
+            device: DEVICES.fetch_add(1, Ordering::Relaxed),
             shared,
             tree: None,
             open: BTreeMap::new(),
@@ -125,11 +123,10 @@ impl Files {
 }
 
 impl State {
-    /// Declares that the node's code runs in other processes. Their files may be large and sparse, and have
-    /// attributes.
+    /// Declares that the node's code runs in other processes. They see the files as part of a whole machine,
+    /// and bring their own clock.
     pub fn serve_processes(&mut self) {
         self.files.is_for_processes = true;
-        self.files.disk.keep_holes();
     }
 
     /// Gives the files of processes their times, from a clock that counts from 1970.
@@ -150,11 +147,6 @@ impl State {
     /// Whether the last file operation has failed. Those that follow a panic in its step do not count.
     pub fn has_disk_just_failed(&self) -> bool {
         self.files.has_just_failed
-    }
-
-    /// Whether files may be large and sparse, and have several names.
-    pub(crate) fn has_links_and_holes(&self) -> bool {
-        self.files.is_for_processes || self.rules.has_links_and_holes
     }
 
     /// Whether the node has written to a file since it started.
@@ -204,16 +196,12 @@ impl State {
 
     fn tree(&mut self) -> Result<&mut Tree> {
         if self.files.tree.is_none() {
-            let mut tree = Tree::new(self.rules);
+            let mut tree = Tree::new();
             if self.files.is_for_processes {
                 tree.mount_for_processes(self.date());
             }
-            let files = if self.has_links_and_holes() {
-                // Listing fails unless the node runs.
-                self.on_disk(|disk| disk.list(|_| {}).map(|()| disk.stored_files()))?
-            } else {
-                self.on_disk(names_only)?
-            };
+            // Listing fails unless the node runs.
+            let files = self.on_disk(|disk| disk.list(|_| {}).map(|()| disk.stored_files()))?;
             for name in tree.read(&files) {
                 self.change(|disk| disk.remove(name))?;
             }
@@ -221,14 +209,4 @@ impl State {
         }
         self.files.tree.as_mut().ok_or(Errno(libc::EIO))
     }
-}
-
-/// The files of a disk without their contents, which are costly to copy unless they are sparse.
-fn names_only(disk: DiskHandle) -> std::result::Result<Vec<StoredFile>, DiskError> {
-    let mut names = Vec::new();
-    disk.list(|name| names.push(name.to_owned()))?;
-    let open = |name: String| {
-        Ok(StoredFile { file: disk.open(&name)?, name, attributes: None, content: FileContent::default() })
-    };
-    names.into_iter().map(open).collect()
 }

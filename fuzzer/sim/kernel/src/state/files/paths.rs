@@ -17,12 +17,8 @@ pub struct Place<'a> {
 
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
-    /// Follows a path up to its last name. With `is_new` that name is about to be made.
-    fn walk(&mut self, place: Place<'_>, follow: Follow, is_new: bool) -> Result<Location> {
-        if is_new && !self.rules.has_directories {
-            let names: Vec<_> = place.path.split(|byte| *byte == b'/').collect();
-            self.tree()?.make_flat(ROOT, names[..names.len() - 1].iter().copied());
-        }
+    /// Follows a path up to its last name.
+    fn walk(&mut self, place: Place<'_>, follow: Follow) -> Result<Location> {
         let from = place.at.map_or(Ok(ROOT), |id| self.opened(id).map(|open| open.inode))?;
         match self.tree()?.walk(from, place.path, follow, false, 0)? {
             Lookup::Inside(found) => Ok(found),
@@ -32,41 +28,36 @@ impl State {
 
     /// `stat`.
     pub fn status(&mut self, place: Place<'_>) -> Result<Status> {
-        let found = self.walk(place, Follow::Always, false)?;
+        let found = self.walk(place, Follow::Always)?;
         let inode = self.existing(&found)?;
         self.status_of(inode)
     }
 
     /// `lstat`.
     pub fn link_status(&mut self, place: Place<'_>) -> Result<Status> {
-        let found = self.walk(place, Follow::BeforeSlash, false)?;
+        let found = self.walk(place, Follow::BeforeSlash)?;
         let inode = self.existing(&found)?;
         self.status_of(inode)
     }
 
     /// `utimensat`.
     pub fn set_times_at(&mut self, place: Place<'_>, times: [NewTime; 2], follow: Follow) -> Result<()> {
-        let found = self.walk(place, follow, false)?;
+        let found = self.walk(place, follow)?;
         let inode = self.existing(&found)?;
-        // Stored schedules count the operation of the disk that this takes.
-        self.status_of(inode)?;
-        if self.has_links_and_holes() { self.set_times(inode, times[0], times[1]) } else { Ok(()) }
+        self.set_times(inode, times[0], times[1])
     }
 
     /// `readlink`.
     pub fn read_link(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
-        let found = self.walk(place, Follow::BeforeSlash, false)?;
-        // Stored schedules count the operation of the disk that this takes.
-        let inode = self.existing(&found)?;
-        self.status_of(inode)?;
+        let found = self.walk(place, Follow::BeforeSlash)?;
         self.link_target(&found)
     }
 
     /// `linkat`.
     pub fn link(&mut self, from: Place<'_>, to: Place<'_>, follows: bool) -> Result<()> {
-        let from = self.walk(from, if follows { Follow::Always } else { Follow::BeforeSlash }, false)?;
+        let from = self.walk(from, if follows { Follow::Always } else { Follow::BeforeSlash })?;
         let inode = self.existing(&from)?;
-        let to = self.walk(to, Follow::Never, true)?;
+        let to = self.walk(to, Follow::Never)?;
         self.link_at(inode, &to)
     }
 
@@ -75,7 +66,7 @@ impl State {
         if target.is_empty() {
             return fail(libc::ENOENT);
         }
-        let found = self.walk(place, Follow::Never, true)?;
+        let found = self.walk(place, Follow::Never)?;
         self.make_at(&found, FileType::Link, 0o777, target).map(drop)
     }
 
@@ -86,7 +77,7 @@ impl State {
 
     /// `realpath`.
     pub fn absolute(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
-        let found = self.walk(place, Follow::Always, false)?;
+        let found = self.walk(place, Follow::Always)?;
         self.existing(&found)?;
         self.path_at(&found)
     }
@@ -98,32 +89,32 @@ impl State {
 
     /// `open`, which may refuse a symbolic link.
     pub fn open_following(&mut self, place: Place<'_>, mode: Mode, follow: Follow) -> Result<FileId> {
-        let found = self.walk(place, follow, mode.creates)?;
+        let found = self.walk(place, follow)?;
         self.open_at(&found, mode, self.usual(0o644))
     }
 
     /// `mkdir`.
     pub fn make_directory(&mut self, place: Place<'_>) -> Result<()> {
-        let found = self.walk(place, Follow::Never, true)?;
+        let found = self.walk(place, Follow::Never)?;
         self.make_at(&found, FileType::Directory, self.usual(0o755), &[]).map(drop)
     }
 
     /// `unlink`.
     pub fn remove_file(&mut self, place: Place<'_>) -> Result<()> {
-        let found = self.walk(place, Follow::Never, false)?;
+        let found = self.walk(place, Follow::Never)?;
         self.remove_file_at(&found)
     }
 
     /// `rmdir`.
     pub fn remove_directory(&mut self, place: Place<'_>) -> Result<()> {
-        let found = self.walk(place, Follow::Never, false)?;
+        let found = self.walk(place, Follow::Never)?;
         self.remove_directory_at(&found)
     }
 
     /// `renameat2`.
     pub fn rename(&mut self, from: Place<'_>, to: Place<'_>, replaces: bool) -> Result<()> {
-        let from = self.walk(from, Follow::Never, false)?;
-        let to = self.walk(to, Follow::Never, true)?;
+        let from = self.walk(from, Follow::Never)?;
+        let to = self.walk(to, Follow::Never)?;
         self.rename_at(&from, &to, replaces)
     }
 }

@@ -76,8 +76,8 @@ impl State {
     pub fn sync_all(&mut self) -> Result<()> {
         for inode in 0..self.tree()?.items.len() {
             let tree = self.tree()?;
-            // Stored schedules count these syncs. So the one of `/tmp` covers `/var/tmp` too, and the other
-            // given directories have nothing on the disk.
+            // The sync of `/tmp` covers `/var/tmp` too, and the other given directories have nothing on the
+            // disk.
             if tree.items[inode].links > 0 && !(TEMPORARY + 1..tree.given).contains(&inode) {
                 self.sync_inode(inode, true)?;
             }
@@ -104,7 +104,6 @@ impl State {
             return Ok(());
         }
         self.write_back_before(inode)?;
-        let rules = self.rules;
         let tree = self.tree()?;
         let file = tree.items[inode].file;
         let id = tree.directory(inode).ok().map(|directory| directory.id.clone());
@@ -112,13 +111,12 @@ impl State {
         self.change(|disk| {
             let synced = match (id, file) {
                 (None, Some(file)) if with_metadata => file.sync_all(),
-                (None, Some(file)) if rules.data_sync_stores_name => file.sync_data_and_creation(),
-                (None, Some(file)) => file.sync_data(),
-                (Some(id), _) if rules.has_directories => disk.sync_names(&shown, file, |name| {
+                (None, Some(file)) => file.sync_data_and_creation(),
+                (Some(id), _) => disk.sync_names(&shown, file, |name| {
                     let parent = Entry::parse(name).parent;
                     parent == id || inode == TEMPORARY && parent == VAR_TMP
                 }),
-                _ => disk.sync_dir(),
+                (None, None) => disk.sync_dir(),
             };
             // The file was closed and removed meanwhile.
             if synced == Err(DiskError::NotFound) { Ok(()) } else { synced }

@@ -1,15 +1,12 @@
 //! The directories of a node, as it sees them. They are read from the disk at its first use of a path.
 
 use super::names::{Entry, escape, unescape};
-use crate::state::{Errno, Result, Rules};
+use crate::state::{Errno, Result};
 use libc::ENOTDIR;
 use misrule_world::{DiskFile, FileAttributes, StoredFile};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::sync::Arc;
-
-/// Without `Rules::has_directories`, a file's name on the disk is its whole path, with this for `/`.
-const FLAT: char = '\\';
 
 /// The number of a file or directory, until the node stops.
 pub type Inode = usize;
@@ -99,14 +96,13 @@ pub(super) struct Tree {
     last_number: u64,
     /// The ids that the disk has had since the node started.
     ids: BTreeSet<String>,
-    pub(super) rules: Rules,
 }
 
 impl Tree {
     /// The root and `/tmp`.
-    pub(super) fn new(rules: Rules) -> Self {
+    pub(super) fn new() -> Self {
         let ids = BTreeSet::from(["tmp".to_owned()]);
-        let mut tree = Self { items: Vec::new(), given: 2, last_number: 0, ids, rules };
+        let mut tree = Self { items: Vec::new(), given: 2, last_number: 0, ids };
         for id in ["", "tmp"] {
             let inode = tree.add_unnamed(None, Some(id.to_owned()));
             tree.items[inode].links = 1;
@@ -133,14 +129,6 @@ impl Tree {
     /// Adds the files of a disk, and returns the names of those that another one hides. A crash can leave a
     /// file and a directory with one name, or a directory under two.
     pub(super) fn read<'a>(&mut self, files: &'a [StoredFile]) -> Vec<&'a str> {
-        if !self.rules.has_directories {
-            for stored in files {
-                let (path, name) = stored.name.rsplit_once(FLAT).unwrap_or(("", &stored.name));
-                let parent = self.make_flat(ROOT, path.split(FLAT).map(str::as_bytes));
-                self.add(parent, name.as_bytes(), Some(stored.file), None);
-            }
-            return Vec::new();
-        }
         let mut children = BTreeMap::<&str, Vec<_>>::new();
         for stored in files {
             let entry = Entry::parse(&stored.name);
@@ -247,37 +235,16 @@ impl Tree {
     }
 
     /// An id for a new directory.
-    pub(super) fn new_id(&mut self, parent: Inode, name: &[u8]) -> String {
-        if !self.rules.has_directories {
-            return self.on_disk(parent, name, None);
-        }
+    pub(super) fn new_id(&mut self, name: &[u8]) -> String {
         let name = escape(name);
         let id = if self.ids.contains(&name) { format!("{name}~{}", self.ids.len()) } else { name };
-        if self.ids.insert(id.clone()) { id } else { self.new_id(parent, format!("{id}~").as_bytes()) }
-    }
-
-    /// Without `Rules::has_directories`, makes the directories of a path that do not exist.
-    pub(super) fn make_flat<'a>(&mut self, from: Inode, names: impl Iterator<Item = &'a [u8]>) -> Inode {
-        names.filter(|name| !matches!(*name, b"" | b".")).fold(from, |parent, name| {
-            let above =
-                self.directory(parent).ok().filter(|_| name == b"..").map(|directory| directory.parent);
-            above.or(self.lookup(parent, name)).unwrap_or_else(|| {
-                let id = self.new_id(parent, name);
-                self.add(parent, name, None, Some(id))
-            })
-        })
+        if self.ids.insert(id.clone()) { id } else { self.new_id(format!("{id}~").as_bytes()) }
     }
 
     /// The name on the disk of a file, or of the directory with that id.
     pub(super) fn on_disk(&self, parent: Inode, name: &[u8], id: Option<&str>) -> String {
         let parent = self.directory(parent).map_or("", |directory| &directory.id);
-        if self.rules.has_directories {
-            Entry { parent, name: &escape(name), id }.print()
-        } else if parent.is_empty() {
-            String::from_utf8_lossy(name).into_owned()
-        } else {
-            format!("{parent}{FLAT}{}", String::from_utf8_lossy(name))
-        }
+        Entry { parent, name: &escape(name), id }.print()
     }
 
     /// Whether a directory is `outer`, or below it.

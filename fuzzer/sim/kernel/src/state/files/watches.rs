@@ -5,7 +5,6 @@ use super::masks::{
     IN_ALL_EVENTS, IN_EXCL_UNLINK, IN_IGNORED, IN_MASK_ADD, IN_MASK_CREATE, IN_ONESHOT, IN_Q_OVERFLOW,
 };
 use super::tree::Inode;
-#[cfg(target_os = "linux")]
 use crate::state::{Errno, Result, State, fail};
 use libc::EINVAL;
 use misrule_abi::Fd;

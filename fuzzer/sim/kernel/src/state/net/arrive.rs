@@ -13,7 +13,7 @@ impl State {
         self.tap(node, &packet);
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
-            (Body::Datagram { .. }, _) if node == self.me && self.rules.has_reliable_own_datagrams => {
+            (Body::Datagram { .. }, _) if node == self.me => {
                 self.take_datagram(packet);
             }
             (Body::Datagram { .. }, _) => self.arrive_datagram(packet),
@@ -62,8 +62,7 @@ impl State {
     pub(super) fn receiver(&self, (at, from): Ends, fits: impl Fn(&Socket) -> bool) -> Option<SocketId> {
         let able = self.net.at_port(at.port(), false).filter_map(|(id, socket)| {
             let bound = socket.local?.ip();
-            // Stored schedules of tokio services rely on the first socket getting everything.
-            let shares = socket.options.reuses_port && self.files.is_for_processes;
+            let shares = socket.options.reuses_port;
             let lot = if shares { mix(u64::from(from.port()) << 32 | u64::from(id.0)) } else { 0 };
             (fits(socket) && socket.covers(bound, at.ip())).then_some((
                 socket.peer.is_none(),
@@ -80,10 +79,7 @@ impl State {
         let Role::Stream(stream) = &mut socket.role else { return };
         stream.heard_at = self.now;
         // Any packet restarts the keepalive timer. Only an acknowledgment ends retransmissions.
-        if stream.phase == Phase::Open
-            && stream.unacknowledged == 0
-            && self.rules.partitions_break_connections
-        {
+        if stream.phase == Phase::Open && stream.unacknowledged == 0 {
             self.net.deadlines.remove(&id);
         }
         if !matches!(body, Body::Window(_)) {
@@ -97,7 +93,7 @@ impl State {
             }
             (Phase::Connecting, Body::Reset) => self.abort(id, ECONNREFUSED),
             (Phase::Closed, Body::Accept) => self.transmit(ends, Body::Reset),
-            (Phase::Closed, Body::Data(_)) if self.rules.resets_after_close => {
+            (Phase::Closed, Body::Data(_)) => {
                 self.transmit(ends, Body::Reset);
             }
             (Phase::Open, Body::Reset) if stream.has_ended => self.abort(id, EPIPE),
@@ -148,7 +144,7 @@ impl State {
         let Some(stream) = self.stream_at(ends) else { return };
         stream.unacknowledged = stream.unacknowledged.saturating_sub(1);
         // The peer has responded, so the connection's timeout starts over.
-        if stream.phase == Phase::Open && self.rules.partitions_break_connections {
+        if stream.phase == Phase::Open {
             self.net.deadlines.remove(&self.net.connections[&ends]);
         }
     }
@@ -171,7 +167,7 @@ impl State {
         let socket = &self.net.sockets[&id];
         match &socket.role {
             Role::Stream(stream) if stream.phase == Phase::Open => {
-                stream.unacknowledged > 0 || socket.options.keeps_alive || self.is_backed_up(socket, stream)
+                stream.unacknowledged > 0 || socket.options.keeps_alive || Self::is_backed_up(socket, stream)
             }
             Role::Stream(stream) => stream.phase == Phase::Connecting,
             _ => false,

@@ -29,15 +29,23 @@ const FIELDS: [[Name; 2]; 2] = [
 
 /// These options ask for control messages that never come. A program can do without them: a node has only one
 /// address to reply from, and a connected socket gets its errors anyway.
-pub const IGNORED: [Name; 4] = [
+pub(crate) const IGNORED: [Name; 4] = [
     (IPPROTO_IP, libc::IP_PKTINFO),
     (IPPROTO_IPV6, libc::IPV6_RECVPKTINFO),
     (IPPROTO_IP, libc::IP_RECVERR),
     (IPPROTO_IPV6, libc::IPV6_RECVERR),
 ];
 
+/// Options that a program must be ready to do without, since only some kernels have them.
+#[cfg(target_os = "linux")]
+pub const ABSENT: [Name; 3] = [
+    (libc::SOL_UDP, libc::UDP_SEGMENT),
+    (libc::SOL_UDP, libc::UDP_GRO),
+    (libc::SOL_SOCKET, libc::SO_TIMESTAMPNS),
+];
+
 /// Whether the option asks for a control message with a field of a datagram's header.
-pub fn is_report(option: Name) -> bool {
+pub(crate) fn is_report(option: Name) -> bool {
     REPORTS.as_flattened().contains(&option)
 }
 

@@ -25,7 +25,7 @@ impl State {
     fn next_probe(&self, id: SocketId, now: Duration) -> Option<Duration> {
         let socket = &self.net.sockets[&id];
         let Role::Stream(stream) = &socket.role else { return None };
-        if stream.phase != Phase::Open || stream.unacknowledged > 0 || self.is_backed_up(socket, stream) {
+        if stream.phase != Phase::Open || stream.unacknowledged > 0 || Self::is_backed_up(socket, stream) {
             return None;
         }
         let seconds = |at: usize| socket.options.keepalive[at].unwrap_or(Options::KEEPALIVE[at]);

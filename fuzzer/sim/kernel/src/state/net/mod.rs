@@ -28,7 +28,6 @@ use std::net::SocketAddr;
 use std::task::Waker;
 use std::time::Duration;
 pub use tap::Arrival;
-pub use tcp::CONNECTS_WITHIN;
 #[cfg(target_os = "linux")]
 pub(crate) use tcp::SEND_BUFFER;
 
@@ -68,8 +67,6 @@ pub(crate) struct Network {
     host_names: Vec<(&'static str, NodeId)>,
     /// The packets that have arrived, during a capture.
     tap: Option<Vec<Arrival>>,
-    /// See [`State::complete_network`].
-    pub(crate) is_full: bool,
 }
 
 impl Network {
@@ -121,12 +118,6 @@ impl Network {
 }
 
 impl State {
-    /// Adds what the first servers lacked: sockets can use multicast groups, an address beyond the link has
-    /// no route, and a full connection gets writable only once a third of its buffer is free.
-    pub fn complete_network(&mut self) {
-        self.net.is_full = true;
-    }
-
     /// Takes the packets for other nodes.
     pub fn sent(&mut self) -> impl Iterator<Item = (NodeId, Packet)> {
         self.net.outbox.drain(..)

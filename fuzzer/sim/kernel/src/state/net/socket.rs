@@ -232,7 +232,7 @@ impl State {
         }
         let mut address = socket.given(address)?;
         let is_bound = socket.local.is_some();
-        let is_of_many = is_broadcast(address.ip()) || address.ip().is_multicast() && self.net.is_full;
+        let is_of_many = is_broadcast(address.ip()) || address.ip().is_multicast();
         if self.node_at(address.ip()) != Some(self.me) && !is_of_many {
             return fail(EADDRNOTAVAIL);
         }
@@ -285,9 +285,7 @@ impl State {
         if family == Family::V4 && socket.options.is_only_v6 {
             return fail(ENETUNREACH);
         }
-        if !self.rules.has_loopback && self.node_at(to.ip()) == Some(self.me) {
-            to.set_ip(self.own_address(family));
-        } else if to.ip().is_unspecified() {
+        if to.ip().is_unspecified() {
             to.set_ip(family.loopback());
         }
         let mut from = self.bound(id)?;
@@ -402,7 +400,7 @@ impl State {
             Role::Fresh => (false, true, true),
             Role::Stream(stream) if stream.phase == Phase::Connecting => (false, false, false),
             Role::Stream(stream) => {
-                let has_room = !self.is_backed_up(socket, stream);
+                let has_room = !Self::is_backed_up(socket, stream);
                 (!stream.readable(&socket.options).is_empty(), has_room || socket.is_write_shut, has_hung_up)
             }
             Role::Datagrams(datagrams) => (!datagrams.is_empty(), true, has_hung_up),

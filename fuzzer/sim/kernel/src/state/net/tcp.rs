@@ -13,8 +13,8 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// How long Linux tries to connect. Without `Rules::times_out_connects`, the caller enforces this.
-pub const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
+/// How long Linux tries to connect.
+const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 
 /// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
 pub(crate) const SEND_BUFFER: usize = 1 << 20;
@@ -94,8 +94,7 @@ impl State {
         }
         let ends = self.route(id, to)?;
         if self.node_at(ends.1.ip()).is_none() {
-            let has_route = !self.net.is_full || is_on_link(ends.1.ip());
-            return fail(if has_route { EHOSTUNREACH } else { libc::ENETUNREACH });
+            return fail(if is_on_link(ends.1.ip()) { EHOSTUNREACH } else { libc::ENETUNREACH });
         }
         if self.net.connections.contains_key(&ends) {
             return fail(libc::EADDRNOTAVAIL);
@@ -107,9 +106,7 @@ impl State {
         socket.is_read_shut = false;
         socket.is_write_shut = false;
         self.net.connections.insert(ends, id);
-        if self.rules.times_out_connects {
-            self.net.deadlines.insert(id, self.now + CONNECTS_WITHIN);
-        }
+        self.net.deadlines.insert(id, self.now + CONNECTS_WITHIN);
         self.transmit(ends, Body::Connect);
         fail(EINPROGRESS)
     }
@@ -130,10 +127,8 @@ impl State {
             if let Some(timeout) = timeout.filter(|_| self.node_at(peer.ip()).is_some_and(&is_silent)) {
                 let deadline = self.net.deadlines.entry(*id).or_insert(self.now + timeout);
                 // A write times out long before a keepalive would.
-                if self.rules.partitions_break_connections {
-                    *deadline = (self.now + timeout).min(*deadline);
-                }
-            } else if self.rules.partitions_break_connections {
+                *deadline = (self.now + timeout).min(*deadline);
+            } else {
                 self.net.deadlines.remove(id);
             }
         }
@@ -144,10 +139,8 @@ impl State {
         let expired: Vec<_> = self.net.deadlines.extract_if(.., |_, deadline| *deadline <= now).collect();
         for (id, _) in expired {
             self.abort(id, libc::ETIMEDOUT);
-            if self.rules.partitions_break_connections {
-                let ends = self.net.sockets.get(&id).and_then(|socket| socket.local.zip(socket.peer));
-                self.net.timed_out.extend(ends);
-            }
+            let ends = self.net.sockets.get(&id).and_then(|socket| socket.local.zip(socket.peer));
+            self.net.timed_out.extend(ends);
         }
     }
 
@@ -161,17 +154,11 @@ impl State {
 
     /// Ends a connection with an error.
     pub(super) fn abort(&mut self, id: SocketId, error: i32) {
-        let loses_data = !self.rules.keeps_data_after_reset;
-        let error = if loses_data && error == EPIPE { libc::ECONNRESET } else { error };
         self.net.deadlines.remove(&id);
         if let Ok(socket) = self.net.get(id)
             && let Role::Stream(stream) = &mut socket.role
         {
             stream.phase = Phase::Closed;
-            if loses_data {
-                stream.received = VecDeque::new();
-                stream.has_ended = false;
-            }
             socket.error = Some(Errno(error));
             socket.is_read_shut = true;
             socket.is_write_shut = true;
@@ -194,23 +181,20 @@ impl State {
     }
 
     /// How many bytes a connection takes now.
-    pub(super) fn room(&self, socket: &Socket, stream: &Stream) -> usize {
-        if !self.rules.has_flow_control {
-            return usize::MAX;
-        }
+    fn room(socket: &Socket, stream: &Stream) -> usize {
         (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW).saturating_sub(stream.in_flight)
     }
 
     /// Whether `poll` finds no room. Linux would then hold bytes beyond the peer's window, and probe that.
-    pub(super) fn is_backed_up(&self, socket: &Socket, stream: &Stream) -> bool {
-        self.room(socket, stream) <= if self.net.is_full { stream.in_flight / 2 } else { 0 }
+    pub(super) fn is_backed_up(socket: &Socket, stream: &Stream) -> bool {
+        Self::room(socket, stream) <= stream.in_flight / 2
     }
 
     /// How many bytes the next `send` takes at most.
     pub fn room_to_send(&mut self, id: SocketId) -> Result<usize> {
         self.send_bytes(id, &[])?;
         let socket = &self.net.sockets[&id];
-        Ok(if let Role::Stream(stream) = &socket.role { self.room(socket, stream) } else { 0 })
+        Ok(if let Role::Stream(stream) = &socket.role { Self::room(socket, stream) } else { 0 })
     }
 
     pub(super) fn send_bytes(&mut self, id: SocketId, bytes: &[u8]) -> Result<usize> {
@@ -221,7 +205,7 @@ impl State {
         else {
             return fail(EPIPE);
         };
-        let count = bytes.len().min(self.room(socket, stream));
+        let count = bytes.len().min(Self::room(socket, stream));
         if stream.phase == Phase::Connecting || count == 0 && !bytes.is_empty() {
             return fail(EAGAIN);
         }
@@ -258,9 +242,7 @@ impl State {
         stream.consume(readable.start + count);
         let updates_window =
             stream.unreported >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
-        if let Some(ends) =
-            socket.local.zip(socket.peer).filter(|_| updates_window && self.rules.has_flow_control)
-        {
+        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| updates_window) {
             let read = std::mem::take(&mut stream.unreported);
             self.transmit(ends, Body::Window(read));
         }

@@ -54,9 +54,8 @@ impl State {
         let is_connected = socket.peer == Some(to) || socket.options.queues_errors;
         let broadcasts = socket.options.broadcasts;
         let header = socket.options.header_to(to);
-        let is_connected = is_connected && self.rules.reports_unreachable_ports;
         let body = Body::Datagram { bytes: bytes.to_vec(), is_connected, header };
-        if to.ip().is_multicast() && self.net.is_full {
+        if to.ip().is_multicast() {
             self.send_to_group(id, Packet::new(from, to, body))?;
         } else if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);

@@ -1,7 +1,6 @@
 //! A segment of shared memory.
 
 use super::Table;
-use crate::call::Address;
 use misrule_tracer::NodeCopy;
 use std::fs::File;
 use std::io;
@@ -16,8 +15,6 @@ pub(crate) struct Segment {
     pub(crate) last_user: u32,
     pub(crate) attached: u64,
     pub(crate) detached: u64,
-    /// Each address at which it has ever been attached, on a machine that is not full.
-    pub(crate) places: Vec<Address>,
 }
 
 impl Table<Segment> {

@@ -9,7 +9,7 @@ use misrule_world::{Choice, Effect, Keep, Report, Run, Violation, Watch};
 fn run(workload: &str, node: &str, contract: &str) -> (Box<dyn Run>, Report) {
     let folder = env!("CARGO_MANIFEST_DIR");
     let node = format!("python3 {folder}/{node}");
-    let target = misrule_process::targets().into_iter().find(|target| target.name == workload).unwrap();
+    let target = misrule_maelstrom::targets().into_iter().find(|target| target.name == workload).unwrap();
     let setup = target.setup(&[("node", &node), ("nodes", "2")], contract, &[]).unwrap();
     let mut run = target.open(&setup).unwrap();
     let mut report = Report::default();
@@ -30,7 +30,7 @@ fn ask(client: u8, operation: u8, argument: u32) -> Choice {
 
 #[test]
 fn a_message_arrives_when_a_choice_says_so() {
-    let (mut run, mut report) = run("broadcast", "../../adapters/process/broadcast.py", "");
+    let (mut run, mut report) = run("broadcast", "../../../adapters/process/broadcast.py", "");
     assert_eq!(step(&mut *run, ask(0, 0, 7), &mut report), None);
     let [gossip] = report.sent[..] else { panic!("{:?}", report.sent) };
     let name = |run: &dyn Run, kind| run.about().vocabulary.kind_name(kind);
