@@ -7,15 +7,13 @@
 //! partition.
 
 mod backoff;
+mod tuned;
 
 use backoff::Backoff;
 use misrule_engine::ChoiceGenerator;
 use misrule_engine::sampler::workload::{is_read, offered, request, tuned_request};
 use misrule_engine::sampler::{Chance, CompoundAction, Connections, Sampler, Tuning, one_of, small};
 use misrule_world::{Choice, ChoiceKind, Decoded, Enabled, NodeId, Rng, Standstill, Timing};
-
-/// The step limit of a phase. Some protocols never stop sending.
-const PHASE_STEPS: u32 = 400;
 
 /// The parameters of one execution. The comment on a [`Chance`] names the event that has this probability.
 #[derive(Clone, Copy, Debug)]
@@ -111,8 +109,13 @@ impl Phases {
         Self {
             parameters: Parameters::of(tuning),
             tuning: *tuning,
-            more: one_of([4, 8, 16, 32], rng),
-            phase: Phase { servers: enabled.all_nodes(), bursts: 1, steps: PHASE_STEPS, ..Phase::default() },
+            more: one_of(tuned::PHASES, rng),
+            phase: Phase {
+                servers: enabled.all_nodes(),
+                bursts: 1,
+                steps: tuned::PHASE_STEPS,
+                ..Phase::default()
+            },
             connections,
             requests: 0,
             next_burst: 0,
@@ -152,30 +155,31 @@ impl Phases {
         rng: &mut Rng,
     ) -> Option<Choice> {
         let is_failover = self.parameters.failover.hits_fault(ChoiceKind::Cut, generator, rng);
-        let quarters = if is_failover { 0 } else { one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng) };
+        let quarters = if is_failover { 0 } else { one_of(tuned::QUARTERS_OF_TIMEOUT, rng) };
         let length = timing.timeout * quarters / 4;
         self.phase = Phase {
             until: timing.now + length,
-            servers: if is_failover || rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
+            servers: if is_failover || tuned::AWAITS_SUCCESS.hits(rng) { enabled.all_nodes() } else { 0 },
             paused: 0,
-            bursts: 1 + rng.below(3),
-            steps: PHASE_STEPS,
-            is_cut_short: rng.chance(1, 3),
+            bursts: 1 + rng.below(tuned::FINAL_BURSTS_MAX),
+            steps: tuned::PHASE_STEPS,
+            is_cut_short: tuned::CUT_SHORT.hits(rng),
             deposed: None,
             only_reads: offered(enabled).any(|operation| is_read(operation, enabled))
-                && rng.chance(1, if is_failover { 2 } else { 3 }),
+                && if is_failover { tuned::ONLY_READS_IN_FAILOVER } else { tuned::ONLY_READS }.hits(rng),
         };
         self.backoff.begin_phase();
         self.requests = 0;
-        self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
+        self.next_burst = timing.now + if tuned::ASKS_AT_ONCE.hits(rng) { 0 } else { length };
         self.draw_links(is_failover, generator, enabled, rng);
         if enabled.up != enabled.all_nodes()
             && generator.faults().draws(ChoiceKind::Restart)
-            && rng.chance(3, 4)
+            && tuned::RESTARTS.hits(rng)
         {
             return generator.of_kind(ChoiceKind::Restart, enabled, rng);
         }
-        let victim = if rng.chance(1, 2) { self.likely_leader } else { rng.bit_of(enabled.up)? };
+        let victim =
+            if tuned::CRASHES_LEADER.hits(rng) { self.likely_leader } else { rng.bit_of(enabled.up)? };
         let crashes = enabled.may_crash(victim)
             && enabled.contract.allows(ChoiceKind::Crash)
             && self.parameters.crash.hits_fault(ChoiceKind::Crash, generator, rng);
@@ -196,25 +200,24 @@ impl Phases {
             return;
         }
         match rng.bit_of(enabled.all_nodes() & !(1 << self.likely_leader)) {
-            // The leader keeps its majority, which a rival can reach too.
-            Some(other) if rng.chance(1, 5) => {
+            Some(other) if tuned::SEVERS_ONE_LINK.hits(rng) => {
                 self.connections.sever(self.likely_leader, other, enabled, rng);
                 self.phase.servers &= 1 << other;
             }
-            Some(other) if is_failover || rng.chance(5, 8) => {
+            Some(other) if is_failover || tuned::ISOLATES_LEADER.hits(rng) => {
                 self.phase.servers &= !(1 << self.likely_leader);
-                if delays && rng.chance(2, 3) {
+                if delays && tuned::PAUSES_LEADER.hits(rng) {
                     self.connections.pause(self.likely_leader, enabled);
                     self.phase.paused = 1 << self.likely_leader;
                 } else {
                     self.connections.majority(other, self.likely_leader, enabled, rng);
-                    self.phase.deposed = (is_failover && rng.chance(1, 2)).then_some(self.likely_leader);
+                    self.phase.deposed =
+                        (is_failover && tuned::ASKS_OLD_LEADER.hits(rng)).then_some(self.likely_leader);
                 }
             }
             _ => {
                 self.connections.break_any(enabled, rng);
-                // Possibly no node can serve now, so the phase usually does not wait for a success.
-                self.phase.servers *= u64::from(rng.chance(1, 4));
+                self.phase.servers *= u64::from(tuned::AWAITS_SUCCESS_IN_ANY_PARTITION.hits(rng));
             }
         }
     }
@@ -244,13 +247,13 @@ impl Phases {
         loop {
             let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
             if self.requests > 0
-                && (is_quiet || self.parameters.overlap.hits(rng) || rng.chance(1, 64))
+                && (is_quiet || self.parameters.overlap.hits(rng) || tuned::ASKS_IN_TRAFFIC.hits(rng))
                 && let Some(request) = self.request(timing, generator, enabled, rng)
             {
                 return Some(request);
             }
             if !is_quiet {
-                self.requests += u32::from(rng.chance(1, 128));
+                self.requests += u32::from(tuned::ADDS_REQUEST_IN_TRAFFIC.hits(rng));
                 return wait
                     .filter(|_| self.parameters.late.hits(rng))
                     .or_else(|| self.deliver(generator, enabled, rng));
@@ -266,14 +269,18 @@ impl Phases {
                 self.phase.paused = 0;
                 self.phase.bursts = self.phase.bursts.checked_sub(1)?;
                 if self.phase.bursts == 0 && self.phase.is_cut_short {
-                    self.phase.steps = self.phase.steps.min(2 + small(6, rng));
+                    self.phase.steps =
+                        self.phase.steps.min(tuned::LAST_STEPS_MIN + small(tuned::LAST_STEPS_BITS, rng));
                 }
             }
-            let pause = self.backoff.begin_burst().max(timing.timeout * u64::from(rng.below(8)) / 8);
-            self.requests = 1 + rng.below(if self.backoff.is_failing() { 2 } else { self.parameters.burst });
+            let parts = u64::from(rng.below(tuned::PAUSE_PARTS));
+            let pause =
+                self.backoff.begin_burst().max(timing.timeout * parts / u64::from(tuned::PAUSE_PARTS));
+            let burst =
+                if self.backoff.is_failing() { tuned::FAILING_BURST_MAX } else { self.parameters.burst };
+            self.requests = 1 + rng.below(burst);
             self.next_burst = timing.now + 1 + pause;
-            // Nodes that have shown no timeout may still have timers.
-            if is_over && wait.is_some() && rng.chance(1, 3) {
+            if is_over && wait.is_some() && tuned::WAITS_BEFORE_FINAL_BURST.hits(rng) {
                 return wait;
             }
         }
@@ -303,7 +310,7 @@ impl Phases {
         self.phase.deposed = deposed.filter(|_| self.requests > 0);
         let node = if deposed.is_some() {
             deposed
-        } else if awake >> self.likely_leader & 1 != 0 && rng.chance(1, 4) {
+        } else if awake >> self.likely_leader & 1 != 0 && tuned::ASKS_LEADER.hits(rng) {
             Some(self.likely_leader)
         } else {
             rng.bit_of(awake)
@@ -321,15 +328,17 @@ impl Phases {
     }
 
     fn deliver(&self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let fault = if rng.chance(1, 2) { ChoiceKind::Drop } else { ChoiceKind::Duplicate };
+        let fault = if tuned::EITHER.hits(rng) { ChoiceKind::Drop } else { ChoiceKind::Duplicate };
         let disturbs = self.parameters.disturb.hits_fault(fault, generator, rng);
         if let Some(choice) = disturbs.then(|| generator.of_kind(fault, enabled, rng)).flatten() {
             return Some(choice);
         }
         let is_local = rng.below(enabled.waiting + enabled.locals_enabled) < enabled.locals_enabled;
         let kind = if is_local { ChoiceKind::Local } else { ChoiceKind::Deliver };
-        // A message on a slow link is often passed over.
-        std::iter::repeat_with(|| generator.of_kind(kind, enabled, rng)).take(1_000).flatten().next()
+        std::iter::repeat_with(|| generator.of_kind(kind, enabled, rng))
+            .take(tuned::DELIVERY_TRIES)
+            .flatten()
+            .next()
     }
 
     /// A message or a request for a node whose thread is held.
@@ -343,7 +352,7 @@ impl Phases {
         let message =
             rng.bit_of(senders).and_then(|from| enabled.links.message(from, node, 0)).map(Choice::Deliver);
         let request = generator.ask(ChoiceKind::Request, node, enabled, rng);
-        if rng.chance(1, 2) { message.or(request) } else { request.or(message) }
+        if tuned::EITHER.hits(rng) { message.or(request) } else { request.or(message) }
     }
 
     /// Returns the choice, or a draw that makes it race or overtake. After a draw, the choice follows from
@@ -351,9 +360,8 @@ impl Phases {
     fn varied(&mut self, choice: Choice, timing: &Timing, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let draw = self.overtaking(choice, timing, rng).or_else(|| self.racing(choice, timing, enabled, rng));
         self.script.extend(draw.map(|_| choice));
-        // Which calls a thread makes may depend on what others have done before it.
         if let Some(Decoded::Draw { node, name: Timing::HOLD, .. }) = draw.map(Choice::decode)
-            && rng.chance(1, 2)
+            && tuned::REORDERS_BEFORE_HOLD.hits(rng)
         {
             self.script.push(order(node, enabled, rng));
         }
@@ -366,7 +374,7 @@ impl Phases {
         (may && self.parameters.overtake.hits(rng)).then(|| Choice::Draw {
             node,
             name: Timing::OVERTAKE,
-            value: 1 + rng.below(3),
+            value: 1 + rng.below(tuned::OVERTAKEN_MAX),
         })
     }
 
@@ -379,20 +387,19 @@ impl Phases {
     ) -> Option<Choice> {
         let node = choice.caller().filter(|_| timing.has_threads)?;
         let runs_threads = match choice {
-            // Most timers do nothing.
-            Choice::Timer { .. } => timing.acted >> node & 1 == 0 && rng.chance(1, 2),
+            Choice::Timer { .. } => timing.acted >> node & 1 == 0 && tuned::TIMER_MAY_RACE.hits(rng),
             _ => matches!(choice, Choice::Deliver(_) | Choice::Request { .. } | Choice::Local { .. }),
         };
         if !runs_threads {
             return None;
         }
         let is_held = enabled.locals[usize::from(node)] >> Timing::RESUME != 0;
-        if is_held && rng.chance(2, 3) {
+        if is_held && tuned::REORDERS_DURING_HOLD.hits(rng) {
             return Some(order(node, enabled, rng));
         }
         self.parameters.race.hits(rng).then(|| {
             self.held = Some(node);
-            let calls = enabled.draws[usize::from(Timing::HOLD)] >> rng.below(4);
+            let calls = enabled.draws[usize::from(Timing::HOLD)] >> rng.below(tuned::HOLD_SCALES);
             Choice::Draw { node, name: Timing::HOLD, value: rng.below(calls) }
         })
     }
@@ -423,7 +430,7 @@ impl Sampler for Phases {
     }
 
     fn prolong(&mut self) {
-        self.more = 1_000;
+        self.more = tuned::PROLONGED_PHASES;
         self.script.clear();
     }
 
