@@ -8,14 +8,16 @@ use crate::config::Config;
 use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
+use crate::half_open;
 use crate::lag::{Lack, source_of};
-use crate::overtime::{Missing, Overtime};
+use crate::overtime::{self, Conclusion, Missing, Overtime, Step};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
-use crate::waits::THREE_SECONDS;
+use crate::waits::{TEN_SECONDS, THREE_SECONDS};
 use misrule_engine::MAY_LAG;
-use misrule_engine::haste::{is_expected, may_hurry};
+use misrule_engine::haste::{is_expected, may_hurry, note_withdrawn};
 use misrule_world::{
-    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
+    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, cancel,
+    unsupported,
 };
 use std::collections::VecDeque;
 use std::fmt::Write;
@@ -75,7 +77,7 @@ impl RecoveryDriver {
 
     /// A step has failed, which ends the phase.
     pub(crate) fn note_failure(&self, execution: &mut Execution) {
-        self.overtime.end(execution);
+        self.count_end(execution);
     }
 
     pub(crate) fn is_writing(&self) -> bool {
@@ -89,18 +91,18 @@ impl RecoveryDriver {
         enabled: &Enabled,
     ) -> Direction {
         if self.overtime.has_begun() && execution.violation.is_some() {
-            return self.overtime.conclude(Direction::Inconclusive, execution);
+            return self.conclude(Direction::Inconclusive, execution);
         }
         if self.ending.is_some()
-            && let Some(timer) = self.overtime.next_between_checks(config.patience, execution)
+            && let Some(step) = self.overtime.next_between_checks(facts_of_overtime(config, execution))
         {
-            return self.wait(timer);
+            return self.wait_in_overtime(step, execution);
         }
         let direction = self.next_in_time(config, execution, enabled);
         let missing = self.missing(&direction);
         // More time would not withdraw this failure, and no skip has caused it.
         if missing.is_none() && matches!(direction, Direction::Failed(_)) && execution.skipped.is_zero() {
-            self.overtime.end(execution);
+            self.count_end(execution);
             return direction;
         }
         if let Some(missing) = missing
@@ -108,12 +110,52 @@ impl RecoveryDriver {
         {
             execution.server_counts.overtimes_begun += u64::from(!self.overtime.has_begun());
             self.overtime.suspend(missing, direction.clone());
-            if let Some(timer) = self.overtime.next(config, execution) {
+            // Replicas exist to outlast the power loss of a peer, so two hours without service are their
+            // failure.
+            let keepalives = half_open::until_keepalives(execution).filter(|_| !config.has_only_replicas());
+            if let Some(step) = self.overtime.next(facts_of_overtime(config, execution), keepalives) {
+                let wait = self.wait_in_overtime(step, execution);
                 self.repeat(config, execution);
-                return self.wait(timer);
+                return wait;
             }
         }
-        self.overtime.conclude(direction, execution)
+        self.conclude(direction, execution)
+    }
+
+    fn wait_in_overtime(&self, step: Step, execution: &mut Execution) -> Direction {
+        self.wait(match step {
+            Step::BeforeSkips => TEN_SECONDS,
+            Step::Skip(skip) => {
+                execution.skip = Some(skip);
+                Cluster::SECOND
+            }
+            Step::AfterSkips => THREE_SECONDS,
+        })
+    }
+
+    /// Call it once when the phase has its verdict.
+    fn count_end(&self, execution: &mut Execution) {
+        execution.server_counts.overtimes_ended +=
+            u64::from(self.overtime.has_begun() && !cancel::requested());
+    }
+
+    /// The verdict of a phase that would end like this if it had had no overtime.
+    fn conclude(&self, end: Direction, execution: &mut Execution) -> Direction {
+        if matches!(end, Direction::Step(_) | Direction::Request { .. }) {
+            return end;
+        }
+        let Some(conclusion) = self.overtime.conclude(end == Direction::Progressed, execution.excuses.doubt)
+        else {
+            return end;
+        };
+        self.count_end(execution);
+        let cleared = match execution.excuses.unwatched.map_or(conclusion, Conclusion::Inconclusive) {
+            Conclusion::Upheld(verdict) => return verdict,
+            Conclusion::Pass => Direction::Progressed,
+            Conclusion::Inconclusive(doubt) => execution.give_up(doubt),
+        };
+        note_withdrawn();
+        cleared
     }
 
     fn wait(&self, timer: u8) -> Direction {
@@ -407,6 +449,10 @@ impl RecoveryDriver {
         }
         loss
     }
+}
+
+fn facts_of_overtime(config: &Config, execution: &Execution) -> overtime::Facts {
+    overtime::Facts { now: execution.now, work: execution.work, patience: config.patience }
 }
 
 /// Whether a verdict needs no overtime, because nobody will see it as it is.

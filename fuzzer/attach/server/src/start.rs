@@ -67,8 +67,8 @@ impl Node {
         let me = cx.me();
         let seed = mix(cx.seed() ^ now.as_nanos() as u64 ^ u64::from(me)) as u32;
         let shared = Arc::new(Shared::none());
-        // A server halts at its crash point. Its client runs on until the step ends, and must get no error that
-        // a real machine would not give.
+        // A server halts at its crash point. Its client runs on until the step ends, and must get no error
+        // that a real machine would not give.
         let setup = Setup { me, nodes: cx.nodes(), hides_crashes: true, disk: cx.disk(), shared, seed, now };
         let machine = Machine::new(setup, Box::new(NoRuntime));
         machine.with(State::serve_processes);

@@ -1,6 +1,6 @@
 //! Labels each packet of a connection with the HTTP request, RPC or command that it is a part of.
 //!
-//! Labels enter the trace hash, so a changed label needs new `tokio-rules`. Among tokio nodes only traced
+//! Labels enter the trace hash, so a changed label changes that hash. Among tokio nodes only traced
 //! executions make labels, so this code must not affect a node: it uses no `HashMap`, which would draw from
 //! the thread's random keys.
 

@@ -5,14 +5,15 @@
 //! worker only after an hour. Simulating that hour would cost minutes, so all clocks then skip ahead, as if
 //! the whole cluster were suspended. No role has agreed to that fault. So a skip can clear the servers, but
 //! nothing that goes wrong after one is blamed on them.
+//!
+//! [`Overtime`] sees nothing but its arguments. The caller gathers the facts, and carries out each step and
+//! the verdict.
 
-use crate::config::Config;
+#[cfg(test)]
+mod tests;
+
 use crate::doubt::Doubt;
-use crate::execution::Execution;
-use crate::half_open;
-use crate::waits::{TEN_SECONDS, THREE_SECONDS};
-use misrule_engine::haste;
-use misrule_world::{Cluster, Direction, cancel};
+use misrule_world::Direction;
 use std::time::Duration;
 
 /// This long passes before the first skip, unless that takes more system calls than these. A skip could end
@@ -32,6 +33,34 @@ pub(crate) enum Missing {
     /// expire, or make one of them copy its peer anew.
     Agreement,
     Progress,
+}
+
+/// Where the execution stands.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Facts {
+    pub(crate) now: Duration,
+    /// How many system calls the cluster has made.
+    pub(crate) work: u64,
+    pub(crate) patience: Duration,
+}
+
+/// How time passes next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// Ten seconds pass as usual.
+    BeforeSkips,
+    /// All clocks skip this far ahead.
+    Skip(Duration),
+    /// Three seconds pass as usual.
+    AfterSkips,
+}
+
+/// What becomes of the verdict that was put off.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Conclusion {
+    Upheld(Direction),
+    Pass,
+    Inconclusive(Doubt),
 }
 
 /// The run of the user's checks that comes just before the first skip.
@@ -88,102 +117,68 @@ impl Overtime {
         }
     }
 
-    fn is_before_skips(&mut self, execution: &Execution) -> bool {
-        let (time, work) = *self.begun.get_or_insert((execution.now, execution.work));
-        execution.now < time + BEFORE_SKIPS.0 && execution.work < work + BEFORE_SKIPS.1
+    fn is_before_skips(&mut self, facts: Facts) -> bool {
+        let (time, work) = *self.begun.get_or_insert((facts.now, facts.work));
+        facts.now < time + BEFORE_SKIPS.0 && facts.work < work + BEFORE_SKIPS.1
     }
 
     /// Like [`next`](Self::next), for checks that are too costly to run after each step. `None` also once
     /// before the first skip, and before the skip to keepalives.
-    pub(crate) fn next_between_checks(
-        &mut self,
-        patience: Duration,
-        execution: &mut Execution,
-    ) -> Option<u8> {
+    pub(crate) fn next_between_checks(&mut self, facts: Facts) -> Option<Step> {
         if self.has_begun()
             && self.skips == 0
             && self.interim != Interim::Failed
-            && !self.is_before_skips(execution)
+            && !self.is_before_skips(facts)
         {
             self.interim = Interim::Running;
             return None;
         }
-        self.next_for_timers(patience, execution)
+        self.next_for_timers(facts)
     }
 
-    /// The timer of the step after a check that has failed. This arranges its skip. `None` once the overtime
-    /// is over.
-    pub(crate) fn next(&mut self, config: &Config, execution: &mut Execution) -> Option<u8> {
-        self.next_for_timers(config.patience, execution)
-            .or_else(|| self.next_for_keepalives(config, execution))
+    /// The step after a check that has failed, or `None` once the overtime is over. `keepalives` is the time
+    /// until keepalives have reset the half-open connections, if the servers may wait for that.
+    pub(crate) fn next(&mut self, facts: Facts, keepalives: Option<Duration>) -> Option<Step> {
+        self.next_for_timers(facts).or_else(|| self.skip_to_keepalives(keepalives?))
     }
 
-    fn next_for_timers(&mut self, patience: Duration, execution: &mut Execution) -> Option<u8> {
+    fn next_for_timers(&mut self, facts: Facts) -> Option<Step> {
         if self.is_settled || !self.has_begun() {
             return None;
         }
-        if self.is_before_skips(execution) {
-            return Some(TEN_SECONDS);
+        if self.is_before_skips(facts) {
+            return Some(Step::BeforeSkips);
         }
         if matches!(self.suspended, Some((Missing::Agreement, _))) {
             return None;
         }
         if let Some(skip) = skip_number(self.skips) {
             self.skips += 1;
-            execution.skip = Some(skip);
-            return Some(Cluster::SECOND);
+            return Some(Step::Skip(skip));
         }
-        (execution.now < *self.ends.get_or_insert(execution.now + patience)).then_some(THREE_SECONDS)
+        (facts.now < *self.ends.get_or_insert(facts.now + facts.patience)).then_some(Step::AfterSkips)
     }
 
     /// A keepalive is one of the program's own timers, but by default it fires later than all other skips.
-    /// Replicas exist to outlast the power loss of a peer, so two hours without service are their failure.
-    fn next_for_keepalives(&mut self, config: &Config, execution: &mut Execution) -> Option<u8> {
-        if config.has_only_replicas() || self.is_settled || self.has_reached_keepalives {
+    fn skip_to_keepalives(&mut self, skip: Duration) -> Option<Step> {
+        if self.is_settled || self.has_reached_keepalives {
             return None;
         }
-        execution.skip = Some(half_open::until_keepalives(execution)?);
         self.has_reached_keepalives = true;
         self.ends = None;
-        Some(Cluster::SECOND)
+        Some(Step::Skip(skip))
     }
 
-    /// Call it once when the phase has its verdict.
-    pub(crate) fn end(&self, execution: &mut Execution) {
-        execution.server_counts.overtimes_ended += u64::from(self.has_begun() && !cancel::requested());
-    }
-
-    /// The verdict of a phase that would end like this.
-    pub(crate) fn conclude(&self, end: Direction, execution: &mut Execution) -> Direction {
-        let Some((missing, suspended)) = &self.suspended else { return end };
-        let may_have_come = matches!(execution.excuses.doubt, Some(Doubt::CatchesUp | Doubt::FinalRequests));
-        if matches!(end, Direction::Step(_) | Direction::Request { .. }) {
-            return end;
-        }
-        self.end(execution);
+    /// Judges a phase that ends now, with the execution's first `doubt`. `None` if no verdict was put off.
+    pub(crate) fn conclude(&self, has_progressed: bool, doubt: Option<Doubt>) -> Option<Conclusion> {
+        let (missing, suspended) = self.suspended.as_ref()?;
+        let may_have_come = matches!(doubt, Some(Doubt::CatchesUp | Doubt::FinalRequests));
         let late = if self.has_reached_keepalives { Doubt::HalfOpen } else { Doubt::Late };
-        let cleared = match end {
-            _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
-            Direction::Progressed => match missing {
-                Missing::Data if !self.has_reached_keepalives => end,
-                Missing::Agreement => execution.give_up(Doubt::AgreesLate),
-                Missing::Data | Missing::Progress => execution.give_up(late),
-            },
-            _ if self.is_settled || may_have_come => execution.give_up(late),
-            _ => return suspended.clone(),
-        };
-        haste::note_withdrawn();
-        cleared
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Duration, skip_number};
-
-    #[test]
-    fn the_skips_pass_an_hour_and_end_before_the_keepalives_of_tcp() {
-        let all: Duration = (0..).map_while(skip_number).sum();
-        assert_eq!(all.as_secs() / 60, 80);
+        Some(match missing {
+            Missing::Data if has_progressed && !self.has_reached_keepalives => Conclusion::Pass,
+            Missing::Agreement if has_progressed => Conclusion::Inconclusive(Doubt::AgreesLate),
+            _ if has_progressed || self.is_settled || may_have_come => Conclusion::Inconclusive(late),
+            _ => Conclusion::Upheld(suspended.clone()),
+        })
     }
 }
