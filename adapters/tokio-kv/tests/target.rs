@@ -2,11 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "tests")]
 
-use misrule_engine::{Budget, check, replay};
+use misrule_engine::{Budget, check};
 use misrule_search::{Campaign, Options, Outcome, RecoveryWhen};
 use misrule_testing::campaign;
 use misrule_tokio_kv::{BUGS, tokio_kv};
-use misrule_world::{ChoiceKind, FaultProfile, Schedule, Tail, Watch};
+use misrule_world::{ChoiceKind, FaultProfile};
 
 fn run(bug: &str, contract: &str, steps: u64, recovery: RecoveryWhen) -> Outcome {
     let target = tokio_kv();

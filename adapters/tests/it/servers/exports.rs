@@ -2,7 +2,7 @@
 
 use super::debugging::export;
 use super::machine::after;
-use super::{PUT, Store};
+use super::{PUT, Store, WRITTEN};
 use crate::common::{json, text};
 use serde_json::{Value, json};
 use std::fs;
@@ -14,9 +14,9 @@ use std::process::Command;
 fn a_disk_has_unsynced_writes_until_a_crash_loses_them() {
     let store = Store::new("lazy");
     for (step, crash, expected) in
-        [(1, "crash 1", "   7"), (2, "crash 1", "\0\0\0\0"), (2, "crash 1 keep=all", "   7")]
+        [(2, "crash 1", "   7"), (3, "crash 1", "\0\0\0\0"), (3, "crash 1 keep=all", "   7")]
     {
-        export(&store, &format!("--as disk --step {step} --out disk"), &format!("{PUT}; {crash}"));
+        export(&store, &format!("--as disk --step {step} --out disk"), &format!("{WRITTEN}; {crash}"));
         let disk = store.folder.path().join("disk");
         assert_eq!(fs::read_to_string(disk.join("n1/node/0")).unwrap(), expected, "step {step}, {crash}");
         fs::remove_dir_all(disk).unwrap();
@@ -67,9 +67,11 @@ fn gdb(store: &Store, core: &Value, command: &str) -> String {
 #[ignore = "needs gdb"]
 fn gdb_shows_where_a_server_waits_at_a_step() {
     let store = Store::new("dawdles");
-    for (flags, call) in [("--step 1 --out early", "sleep"), ("--out late", "accept")] {
-        let output = store
-            .on_steps(&format!("export --trust --json --as core {flags}"), &format!("{PUT}; timer 1 1s"));
+    for (flags, call) in [("--step 2 --out early", "sleep"), ("--out late", "accept")] {
+        let output = store.on_steps(
+            &format!("export --trust --json --as core {flags}"),
+            &format!("{PUT}; timer 1 10ms; timer 1 1s"),
+        );
         let told = json(&output);
         assert_eq!(told["verdict"], "pass", "{output:?}");
         let shown = gdb(&store, &told["cores"][0], "backtrace 3");

@@ -1,11 +1,9 @@
 //! Each fault of a server does what its word says, and can be counted and turned off alone.
 
-use super::{PUT, Store};
+use super::{PUT, Store, WRITTEN};
 use crate::common::{json, text};
 use serde_json::{Value, json};
 use std::fs;
-
-const WRITTEN: &str = "request 1 put k0=7 client=1; timer 1 replies";
 
 #[test]
 #[ignore = "slow"]

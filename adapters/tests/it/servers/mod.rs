@@ -32,6 +32,8 @@ use std::process::{Command, Output};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const PUT: &str = "request 1 put k0=7 client=1";
+/// A client takes a moment to send its request, so a fault right after [`PUT`] meets no write.
+const WRITTEN: &str = "request 1 put k0=7 client=1; timer 1 replies";
 
 /// One node of `store.py`.
 struct Store {
@@ -219,7 +221,7 @@ fn only_a_power_loss_takes_what_is_not_synced() {
         ("maps", "crash 1", "pass"),
     ] {
         assert_eq!(
-            Store::new(how).verdict(&format!("{PUT}; {faults}; recover 1")),
+            Store::new(how).verdict(&format!("{WRITTEN}; {faults}; recover 1")),
             verdict,
             "{how}: {faults}"
         );
@@ -230,7 +232,7 @@ fn only_a_power_loss_takes_what_is_not_synced() {
 #[ignore = "slow"]
 fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
     for (how, steps, is_answered) in [
-        ("lazy", format!("crash 1 at=1; timer 1 1s; {PUT}"), false),
+        ("lazy", format!("crash 1 at=1; timer 1 1s; {PUT}; timer 1 1s"), false),
         ("syncs", format!("draw 1 stall 500; {PUT}; timer 1 100ms"), false),
         ("syncs", format!("draw 1 stall 500; {PUT}; timer 1 replies"), true),
     ] {
@@ -247,9 +249,11 @@ fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
 #[ignore = "slow"]
 fn a_recovery_waits_for_the_node_that_has_crashed() {
     let store = Store::new("sleeps").with("nodes", &2);
-    let steps = format!("timer 1 1s; {PUT}; request 2 put k0=7 client=1; crash 2; recover 1,2");
+    let steps =
+        format!("timer 1 1s; {WRITTEN}; request 2 put k0=7 client=1; timer 1 replies; crash 2; recover 1,2");
     assert_eq!(store.verdict(&steps), "linearizable");
-    assert_eq!(store.with("patience", &1).verdict(&steps), "unknown");
+    // The node needs three seconds to start, so only the overtime waits for it.
+    assert_eq!(store.with("patience", &1).verdict(&steps), "linearizable");
 }
 
 #[test]
@@ -296,9 +300,9 @@ fn a_server_may_end_only_with_a_reason() {
     assert_eq!(Store::new("syncs").verdict(unlucky), "node-runs");
     assert_eq!(Store::new("syncs").verdict(&format!("disk 1 no-space at=30; {unlucky}")), "node-runs");
     assert_eq!(Store::new("syncs").with("may-exit", &"unlucky").verdict(unlucky), "pass");
-    assert_eq!(Store::new("syncs").verdict(&format!("disk 1 no-space; {PUT}; recover 1")), "pass");
+    assert_eq!(Store::new("syncs").verdict(&format!("disk 1 no-space; {WRITTEN}; recover 1")), "pass");
     assert_eq!(
-        Store::new("syncs").with("never", &json!({ "seven": "stored 7" })).verdict(PUT),
+        Store::new("syncs").with("never", &json!({ "seven": "stored 7" })).verdict(WRITTEN),
         "log-is-clean"
     );
 }
@@ -308,7 +312,7 @@ fn a_server_may_end_only_with_a_reason() {
 fn a_damaged_value_fails_and_a_reply_that_a_kill_has_cut_does_not() {
     let damaged = Store::new("syncs").running("open('0', 'w').write('x')");
     assert_eq!(damaged.verdict("request 1 run; recover 1"), "replies-are-well-formed");
-    let steps = format!("{PUT}; timer 1 1s; request 1 get k0 client=1; request 1 kill; recover 1");
+    let steps = format!("{PUT}; timer 1 1s; request 1 get k0 client=1; timer 1 10ms; kill 1; recover 1");
     assert_eq!(Store::new("dawdles").verdict(&steps), "pass");
 }
 
@@ -359,7 +363,7 @@ fn reports_have_words_for_stalls_pauses_and_replies() {
     let store = Store::new("syncs").with("never", &json!({ "eight": "stored 8" }));
     let steps = format!(
         "draw 1 stall 5; {PUT}; timer 1 replies; request 1 get k0 client=1; clog 1->1; request 1 put k0=8 \
-         client=1"
+         client=1; timer 1 1s"
     );
     let shown = text(&store.on_steps("show --trust", &steps).stdout);
     assert!(shown.contains("c1#2 is answered 7"), "{shown}");
@@ -379,7 +383,7 @@ fn lines_of_the_log_are_events_of_a_specification() {
     fs::write(store.folder.path().join("Grows.tla"), module).unwrap();
     fs::write(store.folder.path().join("Grows.cfg"), "INIT Init\nNEXT Next\n").unwrap();
     for (value, code) in [(8, 0), (6, 1)] {
-        let steps = format!("{PUT}; draw 1 stall 50; request 1 put k0={value} client=1; timer 1 1s");
+        let steps = format!("{WRITTEN}; draw 1 stall 50; request 1 put k0={value} client=1; timer 1 1s");
         let output = store.on_steps("replay --spec Grows.tla", &steps);
         assert_eq!(output.status.code(), Some(code), "{output:?}");
     }
