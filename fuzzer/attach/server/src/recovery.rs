@@ -8,14 +8,16 @@ use crate::config::Config;
 use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
+use crate::half_open;
 use crate::lag::{Lack, source_of};
-use crate::overtime::{Missing, Overtime};
+use crate::overtime::{self, Conclusion, Missing, Overtime, Step};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
-use crate::waits::THREE_SECONDS;
+use crate::waits::{TEN_SECONDS, THREE_SECONDS};
 use misrule_engine::MAY_LAG;
-use misrule_engine::haste::{is_expected, may_hurry};
+use misrule_engine::haste::{is_expected, may_hurry, note_withdrawn};
 use misrule_world::{
-    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits, unsupported,
+    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits, cancel,
+    unsupported,
 };
 use std::collections::VecDeque;
 use std::fmt::Write;
@@ -75,7 +77,7 @@ impl RecoveryDriver {
 
     /// A step has failed, which ends the phase.
     pub(crate) fn note_failure(&self, execution: &mut Execution) {
-        self.overtime.end(execution);
+        self.count_end(execution);
     }
 
     pub(crate) fn is_writing(&self) -> bool {
@@ -89,31 +91,71 @@ impl RecoveryDriver {
         enabled: &Enabled,
     ) -> Direction {
         if self.overtime.has_begun() && execution.violation.is_some() {
-            return self.overtime.conclude(Direction::Inconclusive, execution);
+            return self.conclude(Direction::Inconclusive, execution);
         }
         if self.ending.is_some()
-            && let Some(timer) = self.overtime.next_between_checks(config.patience, execution)
+            && let Some(step) = self.overtime.next_between_checks(facts_of_overtime(config, execution))
         {
-            return self.wait(timer);
+            return self.wait_in_overtime(step, execution);
         }
         let direction = self.next_in_time(config, execution, enabled);
         let missing = self.missing(&direction);
         // More time would not withdraw this failure, and no skip has caused it.
         if missing.is_none() && matches!(direction, Direction::Failed(_)) && execution.skipped.is_zero() {
-            self.overtime.end(execution);
+            self.count_end(execution);
             return direction;
         }
-        if let Some(missing) = missing.filter(|_| config.rules.has_overtime)
+        if let Some(missing) = missing
             && (self.overtime.has_begun() || !may_end_early(&direction, execution))
         {
             execution.server_counts.overtimes_begun += u64::from(!self.overtime.has_begun());
             self.overtime.suspend(missing, direction.clone());
-            if let Some(timer) = self.overtime.next(config, execution) {
+            // Replicas exist to outlast the power loss of a peer, so two hours without service are their
+            // failure.
+            let keepalives = half_open::until_keepalives(execution).filter(|_| !config.has_only_replicas());
+            if let Some(step) = self.overtime.next(facts_of_overtime(config, execution), keepalives) {
+                let wait = self.wait_in_overtime(step, execution);
                 self.repeat(config, execution);
-                return self.wait(timer);
+                return wait;
             }
         }
-        self.overtime.conclude(direction, execution)
+        self.conclude(direction, execution)
+    }
+
+    fn wait_in_overtime(&self, step: Step, execution: &mut Execution) -> Direction {
+        self.wait(match step {
+            Step::BeforeSkips => TEN_SECONDS,
+            Step::Skip(skip) => {
+                execution.skip = Some(skip);
+                Cluster::SECOND
+            }
+            Step::AfterSkips => THREE_SECONDS,
+        })
+    }
+
+    /// Call it once when the phase has its verdict.
+    fn count_end(&self, execution: &mut Execution) {
+        execution.server_counts.overtimes_ended +=
+            u64::from(self.overtime.has_begun() && !cancel::requested());
+    }
+
+    /// The verdict of a phase that would end like this if it had had no overtime.
+    fn conclude(&self, end: Direction, execution: &mut Execution) -> Direction {
+        if matches!(end, Direction::Step(_) | Direction::Request { .. }) {
+            return end;
+        }
+        let Some(conclusion) = self.overtime.conclude(end == Direction::Progressed, execution.excuses.doubt)
+        else {
+            return end;
+        };
+        self.count_end(execution);
+        let cleared = match execution.excuses.unwatched.map_or(conclusion, Conclusion::Inconclusive) {
+            Conclusion::Upheld(verdict) => return verdict,
+            Conclusion::Pass => Direction::Progressed,
+            Conclusion::Inconclusive(doubt) => execution.give_up(doubt),
+        };
+        note_withdrawn();
+        cleared
     }
 
     fn wait(&self, timer: u8) -> Direction {
@@ -159,9 +201,7 @@ impl RecoveryDriver {
                 let ending = Ending::new(execution.now, self.core);
                 self.ending.insert(ending).next(config, execution, enabled)
             }
-            Direction::Stalled(_)
-                if config.rules.replaces_silent_clients && replace_silent_clients(execution) =>
-            {
+            Direction::Stalled(_) if replace_silent_clients(execution) => {
                 self.begun = (execution.now + config.patience / 2).saturating_sub(config.outage_max());
                 self.next_in_time(config, execution, enabled)
             }
@@ -352,14 +392,14 @@ impl RecoveryDriver {
         let asked = self.asked(config);
         let serving = asked & !execution.requests.failing;
         let are_enough = config.are_enough(serving, asked);
-        if std::mem::replace(&mut self.has_served, are_enough) && config.rules.service_ends_outage {
+        if std::mem::replace(&mut self.has_served, are_enough) {
             self.served_until = execution.now;
         }
         let lacks = bits(serving)
             .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
         match lacks {
             Some(text) => {
-                let source = source_of(config, execution, asked, serving);
+                let source = source_of(execution, asked, serving);
                 let lack = Lack::after(self.lacking.take(), text, source, execution);
                 Round::Lacks(self.lacking.insert(lack).lag(execution))
             }
@@ -378,7 +418,6 @@ impl RecoveryDriver {
             has_bad_disk: execution.has_failed_disk(),
             has_been_operated: execution.excuses.has_been_operated,
             has_had_allowed_exit: execution.excuses.has_had_allowed_exit && !execution.has_crash_loop(),
-            excuses_total_outage: config.rules.excuses_total_outage,
             is_whole: execution.are_all(self.core),
             asks_all: execution.are_all(self.asked(config)),
             served_at_start: execution.startup.served.count_ones() >= config.serving(),
@@ -410,6 +449,10 @@ impl RecoveryDriver {
         }
         loss
     }
+}
+
+fn facts_of_overtime(config: &Config, execution: &Execution) -> overtime::Facts {
+    overtime::Facts { now: execution.now, work: execution.work, patience: config.patience }
 }
 
 /// Whether a verdict needs no overtime, because nobody will see it as it is.
