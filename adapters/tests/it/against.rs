@@ -65,6 +65,8 @@ fn a_failure_is_new_unless_the_base_shows_the_same_bug() {
         // This bug breaks the same property, but needs a crash.
         ("s/^set bug=.*/set bug=presume-commit-in-doubt/", "in another way"),
         ("s/^set bug=.*/set new-setting=1/", "cannot run it: "),
+        // The base is of an earlier release.
+        ("s/^misrule schedule .*/misrule schedule 99/", "format 99 is newer than this build"),
     ] {
         let flags = "--set bug=ignore-no-vote --steps 6000 --workers 1 --conformance off";
         assert_all(&json(&with_base(edit).run(&format!("{GATE} {flags}"))), "fail", says);

@@ -5,7 +5,7 @@ use crate::exit::{Error, OK};
 use crate::session::Session;
 use crate::{Target, in_session};
 use clap::{Args, Parser};
-use misrule_campaign::regress::{Tested, replay_all, schedules_below};
+use misrule_campaign::corpus::regress::{Replaces, Tested, replay_all, schedules_below};
 use misrule_files::listing::any_below;
 use misrule_report::terminal::clean;
 use std::path::{Path, PathBuf};
@@ -111,8 +111,7 @@ fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Resul
         return Ok(OK);
     }
     writeln!(session.out, "\nrunning {} tests", files.len())?;
-    let tests =
-        crate::server_tests::tests_of(session, &files, None, misrule_campaign::regress::Replaces::Nothing)?;
+    let tests = crate::server_tests::tests_of(session, &files, None, Replaces::Nothing)?;
     let tested = replay_all(session, &tests, arguments.workers.limits(), arguments.update, None)?;
     let (passed, failed): (Vec<&Tested>, Vec<&Tested>) =
         tested.iter().partition(|tested| tested.outcome.word_and_code().1 == OK);

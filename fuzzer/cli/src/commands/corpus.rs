@@ -7,8 +7,10 @@ use crate::exit::{Error, INPUT, INTERRUPTED, OK, UNWRITTEN};
 use crate::interrupt;
 use crate::session::Session;
 use clap::{Args, Subcommand};
-use misrule_campaign::corpus_coverage::{self, CorpusCoverage, GroupCoverage, LostPoint, Minimized, Size};
-use misrule_campaign::coverage::{Group, abridged};
+use misrule_campaign::corpus::coverage::directory::{
+    self, CorpusCoverage, GroupCoverage, LostPoint, Minimized, Size,
+};
+use misrule_campaign::corpus::coverage::{Group, abridged};
 use misrule_host::files::read_text;
 use misrule_report::terminal::{clean, grouped};
 use serde_json::{Map, Value, json};
@@ -76,11 +78,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let watch = Stopwatch::start();
     let limits = flags.workers.limits();
     let minimizes = matches!(arguments.command, Command::Minimize { .. });
-    let _lock = minimizes.then(|| corpus_coverage::lock(session, &flags.directory)).transpose()?;
+    let _lock = minimizes.then(|| directory::lock(session, &flags.directory)).transpose()?;
     let coverage = CorpusCoverage::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
     let minimizes = minimizes && !interrupt::requested();
     if minimizes && matches!(arguments.command, Command::Minimize { force: false, .. }) {
-        corpus_coverage::check_losses(&flags.directory, &coverage)?;
+        directory::check_losses(&flags.directory, &coverage)?;
     }
     // These rows quote steps from files that minimizing deletes.
     if !flags.json && !interrupt::requested() {
@@ -90,7 +92,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let minimized = match arguments.command {
         Command::Minimize { per_point, .. } if minimizes => {
-            Some(corpus_coverage::minimize(session, &coverage, per_point, limits)?)
+            Some(directory::minimize(session, &coverage, per_point, limits)?)
         }
         _ => None,
     };

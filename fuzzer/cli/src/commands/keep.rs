@@ -8,9 +8,9 @@ use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::{named, shown};
 use clap::Args;
+use misrule_campaign::Limits;
 use misrule_campaign::bugs::{Filed, Filing};
-use misrule_campaign::regress::scenario_in;
-use misrule_campaign::{Limits, keeping};
+use misrule_campaign::corpus::regress::scenario_in;
 use misrule_engine::Fingerprint;
 use misrule_files::bugs;
 use misrule_files::described::{Described, Tie};
@@ -208,8 +208,8 @@ fn file_under_bug(
         link: arguments.link.clone(),
         since: first_seen.or_else(started).unwrap_or_else(today),
     };
-    let Some(Filed { bug, added, is_tested, is_reopened, is_guessed, death }) =
-        keeping::file(session, &filing, loaded, Limits::default())?
+    let Some(Filed { bug, added, is_tested, is_reopened, death }) =
+        misrule_campaign::bugs::file(session, &filing, loaded, Limits::default())?
     else {
         session.warn("the schedule does not show its failure on this build, so it gets no bug")?;
         return Ok(None);
@@ -227,12 +227,7 @@ fn file_under_bug(
     }
     if !arguments.json {
         let already = format!("excuses {} already", clean(&file));
-        let resembles = format!("resembles {}, and now excuses a failure of", clean(&file));
-        let what = match (added.is_empty(), is_guessed) {
-            (true, _) => &already,
-            (false, true) => &resembles,
-            (false, false) => "now excuses a failure of",
-        };
+        let what = if added.is_empty() { &already } else { "now excuses a failure of" };
         writeln!(session.out, "{} {what}", clean(&bug.path.display().to_string()))?;
         for rule in added {
             let needs: Vec<String> = rule.needs.iter().map(ToString::to_string).collect();
@@ -279,7 +274,7 @@ fn in_corpus(corpus: &Path, name: &str) -> PathBuf {
 /// Makes the schedule of a server name its campaign in misrule.toml. Returns the directory whose corpus that
 /// campaign reads, which is the working directory for a campaign without a name.
 fn tie_to_project(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path) -> PathBuf {
-    let of_run = Tie::of_failure(&session.at(source), &loaded.setup.settings);
+    let of_run = Tie::of_failure(&session.at(source), loaded.target, &loaded.setup.settings);
     let project = project::here(session).unwrap_or_default();
     if !loaded.target.is_of_servers() {
         return of_run.map_or_default(|_| project);
@@ -352,7 +347,7 @@ fn follow(
         return Err(Error::Input(format!("{}: no failure: it passes with this specification", loaded.path)));
     };
     loaded.file.header.expect = schedules::expects(&violation.property, Fingerprint::of(violation));
-    loaded.file.header.trace_hash = loaded.target.recorded_of(&*loaded.run, &replay.trace_hash);
+    loaded.record_trace(&replay);
     Ok(Some(shown::headline(violation).to_owned()))
 }
 

@@ -1,24 +1,26 @@
-//! `migrate`: rewrites schedules of format 1.
+//! `migrate`: rewrites schedules of earlier formats.
 
 use super::{word, write_json};
 use crate::exit::{DIVERGED, Error, INPUT, OK, UNWRITTEN};
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use clap::Args;
-use misrule_campaign::regress::schedules_below;
-use misrule_files::upgrade::former_settings;
-use misrule_host::files::{read, rewrite};
+use misrule_campaign::corpus::coverage::renamed;
+use misrule_campaign::corpus::regress::schedules_below;
+use misrule_files::migrate::Stored;
+use misrule_host::files::{read, rewrite, write};
 use misrule_world::Expectation;
-use misrule_world::text::{Dialect, FORMAT, parse_header, utf8};
+use misrule_world::text::FORMAT;
 use serde_json::json;
-
+use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Rewrites schedules of format 1 in a current format
+/// Rewrites schedules of earlier releases in the current format
 ///
-/// Every command also reads the earlier formats, so this is optional. It saves converting a schedule each
-/// time, and it records a trace hash that this release can compare. Comments stay, and replaced header lines
-/// become comments. A schedule that this build cannot convert completely is left as it is (exit 3).
+/// Every command also reads the earlier formats, so this is optional. Comments stay, and lines that have lost
+/// their meaning become comments. For a service, a server or a Maelstrom program, one of those is the trace
+/// hash, and `regress --update` records a new one. A file of a coverage corpus is named by its content, so it
+/// gets a new name. A schedule that this build cannot convert completely is left as it is (exit 3).
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule migrate corpus\n  misrule migrate runs/omnipaxos/latest --dry-run"
@@ -39,7 +41,7 @@ pub(super) struct Arguments {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
     Migrated,
-    /// It has a current format already.
+    /// It has the current format already.
     Current,
     /// Converting it would lose something.
     Left,
@@ -112,27 +114,41 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome, Vec<String>), Error> {
     let shown = path.display().to_string();
     let bytes = read(session, path)?;
-    let (_, body) = utf8(&bytes).and_then(parse_header).map_err(|error| Error::parse(&shown, &error))?;
-    if body.format() >= FORMAT {
+    if Stored::parse(&bytes).map_err(|error| Error::parse(&shown, &error))?.is_current() {
         return Ok((Outcome::Current, Vec::new()));
     }
-    let mut loaded = schedules::parse(shown, &bytes, None, |name| session.target(name))?;
-    if former_settings(loaded.target, &loaded.file.header).is_some() {
-        loaded.target.version.clone_into(&mut loaded.file.header.version);
+    let (stored, _) = schedules::stored(&shown, &bytes, |name| session.target(name))?;
+    let (text, mut notes) = if let Some(text) = stored.in_current_format() {
+        (text, Vec::new())
+    } else {
+        let mut loaded = schedules::parse(shown, &bytes, None, |name| session.target(name))?;
+        if loaded.origin.implies_version {
+            loaded.target.version.clone_into(&mut loaded.file.header.version);
+        }
+        if let Err(why) = record(&mut loaded) {
+            return Ok((Outcome::Left, vec![why]));
+        }
+        (loaded.text_in_place(), loaded.origin.changes)
+    };
+    let old = session.at(path);
+    let new = renamed(path, &String::from_utf8_lossy(&bytes), &text).filter(|_| !old.is_symlink());
+    notes.extend(new.iter().map(|new| format!("its new name is {}", new.display())));
+    match new {
+        _ if dry_run => {}
+        Some(new) => {
+            write(&session.at(&new), &text)?;
+            fs::remove_file(old)
+                .map_err(|error| Error::Write(format!("cannot remove {}: {error}", path.display())))?;
+        }
+        None => rewrite(&old, &text)?,
     }
-    if let Err(why) = record(&mut loaded) {
-        return Ok((Outcome::Left, vec![why]));
-    }
-    if !dry_run {
-        rewrite(&session.at(path), &loaded.text_in_place())?;
-    }
-    Ok((Outcome::Migrated, loaded.origin.changes))
+    Ok((Outcome::Migrated, notes))
 }
 
 /// Gives a converted schedule a trace hash of today's definition, or says why the conversion must not be
 /// written.
 fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
-    let is_converted = loaded.origin.dialect == Dialect::Positions;
+    let is_converted = loaded.origin.had_positions;
     // Replay only if the conversion or the hash needs it: other schedules may start programs or end this
     // process.
     if !is_converted && (loaded.origin.trace_hash.is_none() || loaded.ends_process()) {
@@ -157,7 +173,7 @@ fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
         return Err(format!("line {line} cannot be converted: {why}"));
     }
     if is_as_recorded && loaded.origin.trace_hash.is_some() {
-        loaded.file.header.trace_hash = loaded.target.recorded_of(&*loaded.run, &replay.trace_hash);
+        loaded.record_trace(&replay);
     }
     Ok(())
 }

@@ -9,8 +9,8 @@ use crate::session::Session;
 use crate::{interrupt, numbers};
 use clap::Args;
 use misrule_campaign::Limits;
-use misrule_campaign::keeping::{Closing, bugs_of, close_guarded};
-use misrule_campaign::regress::{
+use misrule_campaign::bugs::{Closing, bugs_of, close_guarded};
+use misrule_campaign::corpus::regress::{
     Repairing, Replaces, Tested, junit, repair_all, replay_all, schedules_below,
 };
 use misrule_files::bugs::{BugFile, State};
@@ -199,7 +199,7 @@ fn close(
     limits: Limits,
 ) -> Result<(Vec<String>, bool), Error> {
     let is_beside = |other: &&BugFile| other.state == State::Open && other.path.parent() == bug.path.parent();
-    let others = others.iter().filter(is_beside).map(BugFile::as_bug).collect();
+    let others = others.iter().filter(is_beside).cloned().collect();
     let (text, is_gone) = Closing { session, bug, others, today: &today(), limits }.close(tested)?;
     Ok((vec![text], is_gone))
 }

@@ -8,9 +8,10 @@ use crate::session::Session;
 use crate::shown;
 use clap::Args;
 use misrule_campaign::Limits;
-use misrule_campaign::regress::{Outcome, Test, Tested, replay_all};
+use misrule_campaign::corpus::regress::{Outcome, Test, Tested, replay_all};
 use misrule_engine::Recovered;
 use misrule_files::commands;
+use misrule_files::schedules::Verdict;
 use misrule_host::numbers;
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
@@ -113,9 +114,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let checked = evaluated(checked, arguments, &loaded, session)?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
         check_steps(arguments, &loaded.path, &checked.replay)?;
-        failed += u32::from(checked.code == FOUND);
-        diverged += u32::from(checked.code == DIVERGED);
-        unknown += u32::from(checked.code == UNKNOWN);
+        failed += u32::from(checked.verdict().code() == FOUND);
+        diverged += u32::from(checked.verdict().code() == DIVERGED);
+        unknown += u32::from(checked.verdict().code() == UNKNOWN);
         for note in &checked.notes {
             session.warn(note)?;
         }
@@ -219,8 +220,8 @@ fn replay_ending(
     let Some(Tested { outcome, text, error, .. }) = tested.first() else { return Ok(None) };
     error.clone().map_or(Ok(()), |text| Err(Error::Input(text)))?;
     let (verdict, code) = match outcome {
-        Outcome::Fails => ("fail", FOUND),
-        Outcome::FailsOtherwise => ("other", FOUND),
+        Outcome::Fails => (Verdict::Fail.word(), FOUND),
+        Outcome::FailsOtherwise => (Verdict::Other.word(), FOUND),
         other => other.word_and_code(),
     };
     let (property, fingerprint) = match &loaded.file.header.expect {
@@ -323,7 +324,7 @@ fn last_line(loaded: &Loaded<'_>, checked: &Checked) -> String {
     format!(
         "file={} verdict={} fingerprint={fingerprint} trace_hash={} steps={} skipped={} drift={}{recovery}",
         word(&loaded.path),
-        checked.verdict,
+        checked.verdict(),
         replay.trace_hash,
         replay.steps(),
         replay.skipped,
@@ -361,10 +362,9 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value 
         "target": loaded.target.name,
         "version": loaded.target.version,
         "version_recorded": loaded.file.header.version,
-        "verdict": checked.verdict,
+        "verdict": checked.verdict(),
         "fingerprint": replay.fingerprint().map(|fingerprint| fingerprint.to_string()),
         "checker": replay.violation.as_ref().map(|violation| violation.checker),
-        "oracle": replay.violation.as_ref().map(|violation| violation.checker),
         "property": replay.violation.as_ref().map(|violation| violation.property.clone()),
         "message": replay.violation.as_ref().map(|violation| violation.message.clone()),
         "class": failure.as_ref().map(|failure| &failure.class),

@@ -95,28 +95,28 @@ fn a_campaign_warns_of_a_bug_whose_file_does_not_fit() {
 }
 
 #[test]
-fn a_failure_joins_the_bug_that_it_resembles_with_rules_of_its_own() {
+fn a_failure_that_no_rule_excuses_joins_a_bug_only_by_name() {
     let code = store::<LOSES_ON_SYNC>();
-    let sandbox = with_open_bug(&code);
-    sandbox.write(BUG, &sandbox.read(BUG).replace("needs = [", "needs = ['request none', "));
-    let red = gate(&sandbox, &code, "--seed 2");
-    let kept = sandbox.run_with(&code, &format!("keep {}", red.last("run")));
-    assert!(red.code == 1 && kept.out.contains("lost.bug.toml resembles "), "{red:?} {kept:?}");
-    assert_eq!(gate(&sandbox, &code, "--seed 2").code, 0);
+    for flag in ["", "--bug lost"] {
+        let sandbox = with_open_bug(&code);
+        sandbox.write(BUG, &sandbox.read(BUG).replace("needs = [", "needs = ['request none', "));
+        let red = gate(&sandbox, &code, "--seed 2");
+        let kept = sandbox.run_with(&code, &format!("keep {} {flag}", red.last("run")));
+        assert_eq!(red.code, 1, "{red:?}");
+        assert_eq!(kept.out.contains("/lost.bug.toml now excuses"), !flag.is_empty(), "{kept:?}");
+        assert_eq!(gate(&sandbox, &code, "--seed 2").code, 0);
+    }
 }
 
 #[test]
-fn a_failure_that_ends_its_process_joins_a_bug_with_its_faults() {
+fn a_failure_that_ends_its_process_gets_a_rule_with_its_faults() {
     let code = store::<LOSES_AT_RESTART>();
     let sandbox = with_open_bug(&code);
-    sandbox.write(BUG, &sandbox.read(BUG).replace("needs = [", "needs = ['drop', "));
     let header = sandbox.read("corpus/store/lost.schedule").split_once("expect").unwrap().0.to_owned();
-    for (name, faults, bug) in [("a", "drop 1->2 Write 1\ncrash 1", "lost"), ("b", "crash 1", "process-")] {
-        let steps = format!("expect fail process-survives 0123456789abcdef\ntimer 1 Flush\n{faults}\n");
-        sandbox.write(name, &(header.clone() + &steps));
-        let kept = sandbox.run_with(&code, &format!("keep {name}"));
-        assert!(kept.last("bug").starts_with(bug), "{kept:?}");
-    }
+    let steps = "expect fail process-survives 0123456789abcdef\ntimer 1 Flush\ndrop 1->2 Write 1\ncrash 1\n";
+    sandbox.write("a", &(header + steps));
+    let kept = sandbox.run_with(&code, "keep a");
+    assert!(kept.out.contains("process-survives, if it needs crash, drop\n"), "{kept:?}");
 }
 
 #[test]

@@ -109,3 +109,19 @@ fn two_panics_with_the_same_needs_are_two_bugs() {
     let kept = sandbox.run_with(&code, &format!("keep {}", found.last("run")));
     assert_eq!(bug_files(&sandbox), 2, "{kept:?}");
 }
+
+#[test]
+fn a_repair_never_takes_another_panic_in_the_same_file_and_step_for_the_recorded_one() {
+    let sandbox = with_kept(Flaw::Panics, "fsync-keeps");
+    let is_refused = || {
+        let ran = sandbox.run_with(&log(Flaw::PanicsElsewhere), "regress --repair --update");
+        ran.code == 1 && ran.out.contains("the count is too high") && !ran.out.contains("repaired")
+    };
+    assert!(is_refused());
+    // With the user's own comment, only the bug's rule has the message.
+    for file in std::fs::read_dir(sandbox.0.join("corpus/log")).unwrap() {
+        let path = file.unwrap().path().display().to_string();
+        sandbox.write(&path, &sandbox.read(&path).replace("# panicked at", "# why"));
+    }
+    assert!(is_refused());
+}

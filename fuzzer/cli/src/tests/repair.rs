@@ -129,6 +129,19 @@ fn a_panic_that_has_moved_to_another_line_is_the_same_failure() {
 }
 
 #[test]
+fn without_a_bug_only_a_quote_of_its_message_identifies_a_panic() {
+    let (first, second) = (Build { panics: Some(false), ..FIRST }, Build { panics: Some(true), ..FIRST });
+    let sandbox = kept(first);
+    std::fs::remove_file(sandbox.0.join("corpus/lock/both.bug.toml")).unwrap();
+    assert_eq!(outcome(&sandbox, second, "--repair --update").0, "fails-otherwise");
+    let told = sandbox.on(first, &format!("replay {FILE} --json")).json();
+    sandbox.write(FILE, &format!("{}# {}\n", sandbox.read(FILE), told["message"].as_str().unwrap()));
+    for build in [second, first] {
+        assert_eq!(outcome(&sandbox, build, "--repair --update").0, "repaired");
+    }
+}
+
+#[test]
 fn a_setting_that_is_gone_is_left_out() {
     let sandbox = kept(FIRST);
     sandbox.write(FILE, &sandbox.read(FILE).replace("contract", "set old=on\ncontract"));

@@ -8,7 +8,8 @@
 //!   of another build.
 //! - `execute` is the loop. `recover` ends an execution with a check of progress, which `repeats` may
 //!   shorten.
-//! - `replay`, `check`, `audit`, `crash_states` and `repair` execute schedules, each for one purpose.
+//! - `replay`, `check`, `audit` and `crash_states` execute schedules, each for one purpose. `nearby` executes
+//!   variations of one.
 //! - `minimize` and `classify` turn a violation into a `failure`, and `explain` says why it happened.
 //! - `bugs` decides whether a known bug excuses a failure.
 //!
@@ -34,9 +35,9 @@ mod fingerprint;
 mod fit;
 pub mod haste;
 mod minimize;
+mod nearby;
 mod numbers;
 mod recover;
-mod repair;
 mod replay;
 pub mod sampler;
 mod snapshot_cache;
@@ -63,9 +64,9 @@ pub use minimize::item::Item;
 pub use minimize::{
     Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, minimize, minimize_with,
 };
+pub use nearby::{Candidate, Fitness, Nearby};
 pub use numbers::Numbers;
 pub use recover::recover;
-pub use repair::{Candidate, Drifted, Fitness, search_near};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded, replay_watched};
 pub use snapshot_cache::{Copier, SnapshotCache};
 pub use source::{PROPERTIES, Source};

@@ -8,12 +8,12 @@
 //!
 //! | layer | modules |
 //! | --- | --- |
-//! | a campaign in a test | `builder`, `regressions`, `result` |
-//! | what commands call | `run`, [`preview`], [`regress`], [`keeping`], [`corpus_coverage`], [`minimizing`] |
+//! | a campaign in a test | `builder`, `result` |
+//! | what commands call | `run`, [`preview`], [`minimizing`] |
 //! | the campaign loop | `supervisor`, `store`, `concerns`, [`steady`], [`problems`],
 //! [`followed`] |
 //! | worker processes | [`pool`] |
-//! | what a worker does with one file | `base`, [`bugs`], `entry`, `corpus`, [`coverage`], `programs` |
+//! | known bugs and stored schedules | [`bugs`], [`corpus`], `programs` |
 //! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
 //! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`], [`log`] |
 //!
@@ -21,14 +21,10 @@
 //! release.
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
-mod base;
 pub mod bugs;
 mod builder;
 mod concerns;
-mod corpus;
-pub mod corpus_coverage;
-pub mod coverage;
-mod entry;
+pub mod corpus;
 pub mod exchange;
 mod failure_names;
 pub mod fatal;
@@ -37,7 +33,6 @@ pub mod followed;
 pub mod goals;
 pub mod http;
 mod inconclusive;
-pub mod keeping;
 pub mod lenses;
 pub mod log;
 pub mod minimizing;
@@ -47,8 +42,6 @@ pub mod pool;
 pub mod preview;
 pub mod problems;
 mod programs;
-pub mod regress;
-mod regressions;
 mod result;
 mod run;
 pub mod server_problems;
@@ -60,6 +53,10 @@ pub mod vary;
 mod verdict;
 pub mod watch;
 pub mod watchdog;
+
+// Delete these two once `builder` and the command line name the modules themselves.
+pub use corpus::regress;
+use result as regressions;
 
 pub use builder::Campaign;
 pub use options::{Audience, CAMPAIGN, Limits, Named, Options, Start};

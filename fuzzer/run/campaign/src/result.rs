@@ -1,11 +1,19 @@
 //! What a campaign in a test found.
 
+use crate::corpus::saved::{self, Saved};
 use crate::followed::Followed;
+use crate::plan::Plan;
 use crate::run::Finished;
 use crate::verdict::Verdict;
+use misrule_engine::{Fingerprint, Source};
 use misrule_files::folder::{MINIMIZED, safe, write};
+use misrule_files::schedules::Loaded;
+use misrule_files::shown;
 use misrule_host::exit::Error;
+use misrule_host::session::Session;
 use misrule_report::terminal::{clean, counted};
+use misrule_report::{self as report, Style};
+use misrule_search::Conformance;
 use std::fmt::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,12 +24,15 @@ use tempfile::TempDir;
 #[derive(Debug)]
 #[must_use = "call `assert_ok`, or the test passes whatever was found"]
 pub struct CampaignResult {
-    pub(crate) failures: Vec<CampaignFailure>,
-    pub(crate) warnings: Vec<String>,
+    failures: Vec<CampaignFailure>,
+    warnings: Vec<String>,
     /// Saved schedules that were not replayed, and why. They may belong to another test, so this is no
     /// warning.
-    pub(crate) skipped: Vec<String>,
-    /// Whether the campaign tested nothing, a strict one missed something, or the goal was not reached.
+    skipped: Vec<String>,
+    /// Whether a saved schedule has drifted, and so guards nothing.
+    has_drift: bool,
+    /// Whether the campaign tested nothing, a saved schedule has drifted, a strict campaign missed something,
+    /// or the goal was not reached.
     is_inconclusive: bool,
     is_strict: bool,
     goals: Vec<(&'static str, u64)>,
@@ -74,6 +85,7 @@ impl CampaignResult {
             failures: Vec::new(),
             warnings: Vec::new(),
             skipped: Vec::new(),
+            has_drift: false,
             is_inconclusive: false,
             is_strict: false,
             goals: Vec::new(),
@@ -92,6 +104,40 @@ impl CampaignResult {
             temporary: None,
             is_reported: AtomicBool::new(false),
         }
+    }
+
+    /// Replays a saved schedule, which must pass whatever its header records.
+    fn add_saved(
+        &mut self,
+        plan: &Plan<'_>,
+        path: PathBuf,
+        text: String,
+        loaded: &mut Loaded<'_>,
+    ) -> Result<(), Error> {
+        let replay = loaded.replay(true, &mut |_, _| {}).evaluated()?.replay;
+        let Some(violation) = &replay.violation else {
+            let undecided = replay.inconclusive().or_else(|| loaded.undecided());
+            let undecided = undecided.map(|why| format!("{}: {why}", loaded.path));
+            self.has_drift |= !replay.drift.is_empty();
+            self.warnings.extend(loaded.first_drift(&replay).or(undecided));
+            return Ok(());
+        };
+        if plan.search.conformance == Conformance::Off && Source::of(violation) == Some(Source::Conformance) {
+            return Ok(());
+        }
+        let Some(mut shown) = shown::failure(loaded, &replay, "") else { return Ok(()) };
+        shown.commands = vec![("schedule".to_owned(), format!("{}, saved by an earlier run", loaded.path))];
+        self.failures.push(CampaignFailure {
+            property: violation.property.clone(),
+            message: violation.message.clone(),
+            fingerprint: Fingerprint::of(violation).to_string(),
+            steps: replay.choices.len(),
+            known: false,
+            report: report::failure(&shown, Style::Plain),
+            schedule: text,
+            file: Some(path),
+        });
+        Ok(())
     }
 
     /// Adds what the search found.
@@ -128,16 +174,17 @@ impl CampaignResult {
         self.unreached = unreached;
         self.goal_schedule = witness.filter(|_| is_reached).map(|witness| witness.text);
         // The warnings so far are about saved schedules that guard nothing.
-        self.is_inconclusive =
-            verdict == Verdict::Unknown || (plan.options.strict && !self.warnings.is_empty());
+        self.is_inconclusive = verdict == Verdict::Unknown
+            || self.has_drift
+            || (plan.options.strict && !self.warnings.is_empty());
         self.is_strict = plan.options.strict;
         self.warnings.extend(problems);
         self.temporary = temporary;
         Ok(())
     }
 
-    /// Whether nothing failed, a [strict](crate::Campaign::strict) campaign missed nothing, and one with a
-    /// [goal](crate::Campaign::goal) reached it.
+    /// Whether nothing failed, no saved schedule has drifted, a [strict](crate::Campaign::strict) campaign
+    /// missed nothing, and one with a [goal](crate::Campaign::goal) reached it.
     pub fn is_ok(&self) -> bool {
         self.failures.is_empty() && !self.is_inconclusive
     }
@@ -231,6 +278,24 @@ impl CampaignResult {
     }
 }
 
+/// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to
+/// `result`. Drift counts only after the search, which may find the same bug by other steps.
+pub(crate) fn replay(
+    session: &Session<'_>,
+    plan: &Plan<'_>,
+    directory: &Path,
+    result: &mut CampaignResult,
+) -> Result<(), Error> {
+    saved::each(session, plan, directory, &mut |saved| {
+        match saved {
+            Saved::Own { path, text, mut loaded } => result.add_saved(plan, path, text, &mut loaded)?,
+            Saved::Skipped(why) => result.skipped.push(why),
+            Saved::Unknown(why) => result.warnings.push(why),
+        }
+        Ok(())
+    })
+}
+
 /// Writes a schedule under a name that ends in a hash of its content, so that tests in parallel do not
 /// overwrite each other's.
 fn save(failure: &CampaignFailure, directory: &Path) -> Result<PathBuf, Error> {
@@ -259,6 +324,13 @@ impl fmt::Display for CampaignResult {
         f.write_str(self.scenario.as_deref().unwrap_or_default())?;
         if let Some(goal) = self.missed_goal.as_ref().filter(|_| self.is_inconclusive) {
             writeln!(f, "verdict    inconclusive: the goal `{goal}` was not reached")?;
+        } else if self.has_drift {
+            writeln!(f, "verdict    inconclusive: a saved schedule has drifted, so it guards nothing")?;
+            writeln!(
+                f,
+                "next       If a fix has made those steps impossible, delete their lines. Otherwise"
+            )?;
+            writeln!(f, "           run `regress --repair --update FILE`, or delete the file.")?;
         } else if self.is_inconclusive && self.is_strict {
             writeln!(f, "verdict    inconclusive: the campaign is strict, and it missed something")?;
         } else if self.is_inconclusive {

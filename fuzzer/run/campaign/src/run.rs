@@ -1,10 +1,10 @@
 //! One campaign from its options to its verdict.
 
-use crate::base::{self, Base};
+use crate::bugs::base::{self, Base};
 use crate::bugs::{mistakes, standing};
 use crate::concerns::{self, Evidence};
+use crate::corpus::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::corpus::{self, Corpus};
-use crate::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::followed::Followed;
 use crate::goals::{self, Reach, Unreached, Witness};
 use crate::inconclusive;
@@ -202,7 +202,7 @@ pub(crate) fn run_plan<'a>(
     purpose: Purpose,
 ) -> Result<Finished<'a>, Error> {
     let files = Corpus::read(session, &plan)?;
-    plan.search.bugs = files.open_bugs().into();
+    plan.search.bugs = files.open_bugs(plan.target).into();
     let options = &plan.options;
     let corpus = files.load(plan.target)?;
     let entries = corpus::entries(&corpus, &plan.deadline);

@@ -5,7 +5,7 @@ use crate::folder::Folder;
 use crate::schedules::Loaded;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
-use misrule_world::{Setting, SettingKind, TOKIO_RULES, Target};
+use misrule_world::{SettingKind, Target};
 use std::path::Path;
 
 /// The commands among these settings: the text settings of a target whose nodes are processes.
@@ -71,21 +71,13 @@ pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) ->
     )))
 }
 
-/// Warns of a schedule that was written by hand without `tokio-rules`, and so gets those of the first
-/// release.
-pub fn warn_of_first_rules(session: &mut Session<'_>, loaded: &Loaded<'_>) -> Result<(), Error> {
-    let Some(setting) = Setting::find(&loaded.target.settings, TOKIO_RULES) else { return Ok(()) };
-    if loaded.file.header.trace_hash.is_some() || loaded.setup.settings.integer(TOKIO_RULES) != 1 {
-        return Ok(());
-    }
-    let line = format!("set {TOKIO_RULES}={}", setting.default_value());
-    session
-        .warn(&format!("{} runs under the first release's rules; for today's, write `{line}`", loaded.path))
+/// Does nothing. Delete it with its last call, in the command `crash-states`.
+pub fn warn_of_first_rules(_: &mut Session<'_>, _: &Loaded<'_>) -> Result<(), Error> {
+    Ok(())
 }
 
 /// Names the command of a foreign schedule. For commands whose purpose is to run it or to keep it.
 pub fn announce(session: &mut Session<'_>, loaded: &Loaded<'_>) -> Result<(), Error> {
-    warn_of_first_rules(session, loaded)?;
     announce_of(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path))
 }
 

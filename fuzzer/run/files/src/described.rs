@@ -4,10 +4,11 @@
 //! The tie is a comment, such as `# misrule.toml: [etcd] except flags nodes`. A replay ignores it, unless
 //! the schedule has no settings of its own.
 
+use crate::migrate::{self, Stored};
 use misrule_host::exit::Error;
 use misrule_host::project::{self, FILE, NamedTarget};
 use misrule_host::session::Session;
-use misrule_world::text::{parse_header, utf8};
+use misrule_world::text::utf8;
 use misrule_world::{Comment, CommentPlace, Header, ScheduleFile, Setting, SettingKind, Settings, Target};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +16,7 @@ use std::ffi::OsString;
 use std::fmt::{self, Display};
 use std::path::Path;
 
-/// The setting that says what the steps of a schedule mean. Only the schedule can know its value.
+/// Delete this with its last use, in `config/targets.rs` of the command line.
 pub const RULES: &str = "rules";
 
 const COMMENT: &str = "# misrule.toml:";
@@ -48,8 +49,10 @@ impl Tie {
     }
 
     /// The tie for a schedule in a run directory. `misrule.toml` may have changed since, so it is not read.
-    pub fn of_failure(schedule: &Path, settings: &Settings) -> Option<Self> {
+    pub fn of_failure(schedule: &Path, target: &Target, settings: &Settings) -> Option<Self> {
         let mut run = Manifest::read(schedule.canonicalize().ok()?.ancestors().nth(3)?)?;
+        let except = run.campaign.except.iter().filter_map(|name| migrate::setting(target, name));
+        run.campaign.except = except.map(str::to_owned).collect();
         let differs = |(name, value): &(&str, &str)| run.settings.get(*name).is_some_and(|it| it != value);
         run.campaign.except.extend(settings.iter().filter(differs).map(|(name, _)| name.to_owned()));
         Some(run.campaign)
@@ -71,7 +74,8 @@ impl Tie {
             Some(known) => Ok(known.name.to_owned()),
             None => Err(format!("`{COMMENT}` names the unknown setting `{word}`")),
         };
-        Ok(Some(Self { name: name.to_owned(), except: words.map(setting).collect::<Result<_, _>>()? }))
+        let except = words.filter_map(|word| migrate::setting(target, word)).map(setting);
+        Ok(Some(Self { name: name.to_owned(), except: except.collect::<Result<_, _>>()? }))
     }
 
     /// Adds the comment to a file that has none.
@@ -106,11 +110,6 @@ pub struct Described {
     is_bare: bool,
 }
 
-/// Whether the steps were written by hand: the header has no setting but `rules`.
-fn is_bare(header: &Header) -> bool {
-    header.settings.iter().all(|(name, _)| name == RULES)
-}
-
 impl Described {
     /// The server for steps that were written by hand, if they have a tie.
     pub(crate) fn of_bare_steps(
@@ -120,9 +119,9 @@ impl Described {
     ) -> Result<Option<Self>, Error> {
         // The replay reports a wrong text, with its position.
         let Some(text) = utf8(bytes).ok().filter(|text| text.contains(COMMENT)) else { return Ok(None) };
-        let Ok((header, _)) = parse_header(text) else { return Ok(None) };
+        let Ok(Stored { header, .. }) = Stored::parse(bytes) else { return Ok(None) };
         let Ok(target) = session.target(&header.target) else { return Ok(None) };
-        let is_bare = target.is_of_servers() && is_bare(&header);
+        let is_bare = target.is_of_servers() && migrate::settings(target, header.settings).is_empty();
         let Some(project) = is_bare.then(|| project::of(session, path)).flatten() else { return Ok(None) };
         let campaigns = project::named_targets(session, &project)?;
         Self::find(text, target, &campaigns).map_err(|why| Error::Input(format!("{}: {why}", path.display())))
@@ -131,7 +130,8 @@ impl Described {
     /// Finds the server of a schedule among the campaigns of its project. `None` if the schedule names none,
     /// and no single one has its commands.
     pub fn find(text: &str, target: &Target, campaigns: &[NamedTarget]) -> Result<Option<Self>, String> {
-        let header = parse_header(text).map_or_default(|(header, _)| header);
+        let header =
+            Stored::parse(text.as_bytes()).and_then(|it| it.of(target)).map_or_default(|it| it.header);
         // The replay reports a wrong header, with its position.
         let Ok(recorded) = Settings::resolve(&target.settings, &header.settings) else { return Ok(None) };
         let schedule = Recorded { target, header: &header, settings: recorded };
@@ -178,7 +178,7 @@ struct Recorded<'a> {
 impl Recorded<'_> {
     fn under(&self, campaign: &NamedTarget, tie: Tie) -> Option<Described> {
         let known = &self.target.settings;
-        let now = Settings::resolve(known, &campaign.set).ok()?;
+        let now = Settings::resolve(known, &migrate::settings(self.target, campaign.set.clone())).ok()?;
         let mut settings = self.header.settings.clone();
         let mut changed = Vec::new();
         let mut overridden = Vec::new();
@@ -189,7 +189,7 @@ impl Recorded<'_> {
             let recorded = implied.map_or(self.settings.word(name), |(_, value)| value);
             // A new default of misrule is no change of the user's server.
             let is_new_default = former.is_some() && !campaign.set.iter().any(is_it);
-            if name == RULES || is_new_default || value == recorded {
+            if is_new_default || value == recorded {
                 continue;
             }
             if tie.except.contains(name) {
@@ -202,7 +202,14 @@ impl Recorded<'_> {
         }
         settings.sort();
         let project = campaign.project.clone().into();
-        Some(Described { tie, project, settings, changed, overridden, is_bare: is_bare(self.header) })
+        Some(Described {
+            tie,
+            project,
+            settings,
+            changed,
+            overridden,
+            is_bare: self.header.settings.is_empty(),
+        })
     }
 
     /// The server of a schedule without a tie, if the campaign has all its commands. Any value that it states

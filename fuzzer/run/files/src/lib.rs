@@ -9,7 +9,7 @@
 //! | date failures by earlier runs, and prune those | [`nights`] |
 //! | read and edit the file of a known bug | [`bugs`] |
 //! | record how a campaign goes | [`status`], [`progress`], [`lenses`], [`functions`] |
-//! | read what earlier releases wrote | [`upgrade`], `early_run` |
+//! | read what earlier releases wrote | [`migrate`] |
 //!
 //! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any
 //! release.
@@ -19,12 +19,12 @@ pub mod bugs;
 pub mod commands;
 pub mod counterexample;
 pub mod described;
-mod early_run;
 pub mod failures;
 pub mod folder;
 pub mod functions;
 pub mod lenses;
 pub mod listing;
+pub mod migrate;
 pub mod named;
 pub mod nights;
 pub mod processor;
@@ -35,4 +35,3 @@ pub mod schedules;
 pub mod shown;
 pub mod spec;
 pub mod status;
-pub mod upgrade;

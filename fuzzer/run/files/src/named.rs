@@ -1,6 +1,7 @@
 //! Finds a failure by its ID, or by a few digits of its fingerprint.
 
-use crate::folder::{AS_FOUND, Layout, MINIMIZED, Name, directories};
+use crate::folder::{AS_FOUND, MINIMIZED, Name, directories};
+use crate::migrate::Layout;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::until::fingerprint_in_id;

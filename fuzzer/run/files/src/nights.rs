@@ -4,7 +4,8 @@
 
 use crate::described::Tie;
 use crate::failures::Record;
-use crate::folder::{Folder, Layout, directories};
+use crate::folder::{Folder, directories};
+use crate::migrate::Layout;
 use crate::progress::{read, read_status};
 use misrule_host::clock::day_of;
 use misrule_host::exit::Error;

@@ -12,7 +12,7 @@ use misrule_search::{
 };
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
-use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target, nearest};
+use misrule_world::{Contract, FaultProfile, Setting, Settings, Target, nearest};
 use serde_json::{Map, Value};
 use std::path::Path;
 
@@ -72,8 +72,7 @@ fn with_entry(mut table: Map<String, Value>, path: &str, value: &str) -> Option<
 pub fn stated(target: &Target, settings: &Settings) -> Vec<(String, String)> {
     let default =
         |name: &str| target.settings.iter().find(|known| known.name == name).map(Setting::default_value);
-    let has_changed =
-        |name: &str| name == TOKIO_RULES || target.former_defaults.iter().any(|(known, _)| *known == name);
+    let has_changed = |name: &str| target.former_defaults.iter().any(|(known, _)| *known == name);
     settings
         .iter()
         .filter(|(name, value)| has_changed(name) || default(name).as_deref() != Some(value))

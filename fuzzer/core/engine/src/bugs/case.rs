@@ -7,7 +7,7 @@ use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use crate::fit::{Script, renamed};
 use crate::minimize::{Budget, ShouldContinue, Wanted, shorten};
-use crate::repair::{Drifted, Fitness, search_near};
+use crate::nearby::{Fitness, Nearby};
 use crate::watch::{FULL, watches};
 use crate::{Tactics, examination_of, tactics_of};
 use misrule_world::{Argument, Choice, Keyed, Run, Setup, Target, Violation, Vocabulary, Watch};
@@ -117,8 +117,9 @@ impl Bench<'_> {
             return false;
         }
         let is_needed = |choice: Choice| need.is_met_by(choice, &names);
-        let without = case.choices.iter().copied().filter(|choice| !is_needed(*choice)).collect();
-        if trial.fails(self.run, &names, without) {
+        let without: Vec<Choice> =
+            case.choices.iter().copied().filter(|choice| !is_needed(*choice)).collect();
+        if trial.fails(self.run, &names, &without) {
             return true;
         }
         // Any write may do where the schedule has a `put`.
@@ -127,7 +128,7 @@ impl Bench<'_> {
                 if is_needed(*choice) { with_operation(&names, *choice, operation) } else { Some(*choice) }
             };
             let replaced: Option<Vec<Choice>> = case.choices.iter().map(replace).collect();
-            replaced.is_some_and(|choices| Trial { tries: 1, ..trial }.fails(self.run, &names, choices))
+            replaced.is_some_and(|choices| Trial { tries: 1, ..trial }.fails(self.run, &names, &choices))
         })
     }
 }
@@ -177,26 +178,23 @@ impl Trial<'_> {
             self.case.choices.iter().filter_map(|choice| renamed(*choice, written, &own)).collect();
         choices.retain_mut(|choice| choice.nodes_mut().all(|node| *node < own_nodes));
         choices.retain(|choice| is_in_range(*choice, &own));
-        self.fails(run, &own, choices)
+        self.fails(run, &own, &choices)
     }
 
-    fn fails(self, run: &mut dyn Run, written: &Vocabulary, choices: Vec<Choice>) -> bool {
-        let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
+    fn fails(self, run: &mut dyn Run, written: &Vocabulary, choices: &[Choice]) -> bool {
         let names = run.vocabulary().clone();
-        let script = Script::new(choices, &names, written);
+        let script = Script::new(choices.to_vec(), &names, written);
         // A random tail could run into another bug with the same fingerprint.
-        let drifted =
-            Drifted { script: &script, recovery, seed: self.seed, watch: self.case.watch, has_tails: false };
+        let nearby = Nearby::new(&script, choices, self.seed, self.case.watch);
         let fingerprint = Fingerprint::of(&self.case.violation);
         let mut left = self.tries;
         let mut has_failed = false;
-        search_near(run, drifted, &mut |candidate| {
+        nearby.search(run, &mut |candidate| {
             let execution = candidate.execution;
             // Fitting inserts the steps that later ones depend on.
             let lacks_need = !execution.choices.iter().any(|choice| self.need.is_met_by(*choice, &names));
             has_failed = lacks_need && execution.fingerprint() == Some(fingerprint);
-            let steps = execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps);
-            left = left.saturating_sub(1 + steps / STEPS_OF_A_TRY);
+            left = left.saturating_sub(1 + candidate.steps / STEPS_OF_A_TRY);
             if has_failed || left == 0 { Fitness::Done } else { Fitness::Partial(usize::from(lacks_need)) }
         });
         has_failed

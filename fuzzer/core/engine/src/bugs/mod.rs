@@ -7,7 +7,6 @@ mod base;
 mod case;
 mod need;
 mod propose;
-mod resemblance;
 mod rule;
 
 pub use base::OnBase;

@@ -3,17 +3,16 @@
 use super::case::{Bench, Case, weakenings};
 use super::need::{Need, setup_with};
 use super::rule::Rule;
-use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
+use crate::execute::{IfDisabled, Mode, execute};
 use crate::execution::{Execution, Unwatched};
 use crate::fingerprint::Fingerprint;
 use crate::fit::Script;
 use crate::minimize::Budget;
-use crate::repair::{Drifted, neighbors};
+use crate::nearby::{Nearby, all_steps, branch};
 use crate::watch::{FULL, MODEL, PLAIN};
 use crate::{Source, tactics_of};
 use misrule_world::{
-    Choice, Contract, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings,
-    Tail, Vocabulary, Watch,
+    Choice, Contract, Keep, LinkOrder, Report, Rng, Setting, SettingKind, Settings, Vocabulary, Watch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -211,12 +210,11 @@ impl Bench<'_> {
             return None;
         }
         let mut near = Neighborhood::default();
-        let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
         let script = Script::new(choices.to_vec(), self.run.vocabulary(), self.run.vocabulary());
         for (half, watch) in (0..).zip([FULL, PLAIN]) {
-            let drifted = Drifted { script: &script, recovery, seed: self.seed, watch, has_tails: true };
+            let nearby = Nearby { has_tails: true, ..Nearby::new(&script, choices, self.seed, watch) };
             let numbers = half * NEIGHBORS / 2..(half + 1) * NEIGHBORS / 2;
-            neighbors(self.run, drifted, numbers, &mut |execution| near.add(execution, watch));
+            nearby.neighbors(self.run, numbers, &mut |execution| near.add(execution, watch));
         }
         Some(near)
     }
@@ -226,25 +224,19 @@ impl Bench<'_> {
         let mut execution = Execution::default();
         let mode = Mode { seed: self.seed, watch: PLAIN, if_disabled: IfDisabled::Skip };
         execute(self.run, mode, choices, None, &mut Unwatched, &mut Report::default(), &mut execution);
-        u64::from(execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps))
+        u64::from(all_steps(&execution))
     }
 
-    /// Runs random branches, with faults, from the second half of a schedule. There the bug is mostly under
-    /// way, and may end in another symptom.
+    /// Runs random branches from a schedule, to find further symptoms of its bug.
     pub fn branches(&mut self, choices: &[Choice]) -> Neighborhood {
         let mut found = Neighborhood::default();
         let mut rng = Rng::new(self.seed);
         let mut execution = Execution::default();
         let affordable = EXPLORED_STEPS as usize / choices.len().max(1);
         for number in 0..if self.is_slow() { 0 } else { BRANCHES.min(affordable) } {
-            let kept = choices.len() / 2 + rng.below(choices.len().div_ceil(2).max(1) as u32) as usize;
-            let tail = Tail { seed: rng.next(), steps: 16 << rng.below(4), faults: FaultProfile::Default };
-            let mut chooser = TailChooser::of(&Schedule { choices: Vec::new(), tail: Some(tail) });
-            let chooser = chooser.as_mut().map(|chooser| chooser as &mut dyn Chooser);
             let watch = [FULL, MODEL, PLAIN][number % 3];
             let mode = Mode { seed: self.seed, watch, if_disabled: IfDisabled::Skip };
-            let report = &mut Report::default();
-            execute(self.run, mode, &choices[..kept], chooser, &mut Unwatched, report, &mut execution);
+            branch(self.run, mode, choices, &mut rng, &mut execution);
             found.add(&execution, watch);
         }
         found

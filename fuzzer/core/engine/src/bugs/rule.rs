@@ -66,7 +66,7 @@ impl Rule {
     }
 
     /// Makes it cover the violation.
-    pub(super) fn cover(&mut self, violation: &Violation) {
+    pub fn cover(&mut self, violation: &Violation) {
         if !self.properties.contains(&violation.property) {
             self.properties.push(violation.property.clone());
         }

@@ -1,8 +1,8 @@
 //! Files a kept failure under a bug, and proposes the rules that excuse it.
 
-use super::{bench, case_of, expectation};
+use super::{bench, case_of};
+use misrule_engine::Fingerprint;
 use misrule_engine::bugs::{BUDGET, Bug, Case, Neighborhood, Rule};
-use misrule_engine::{Fingerprint, Source};
 use misrule_files::bugs::{self, BugFile, State};
 use misrule_files::failures::shrunk;
 use misrule_files::schedules::{self, Loaded};
@@ -11,7 +11,7 @@ use misrule_host::session::Session;
 use misrule_world::{Expectation, Violation};
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// A failure that has been copied into the regression corpus.
 #[derive(Clone, Serialize, Deserialize)]
@@ -22,7 +22,7 @@ pub struct Filing {
     pub as_found: Option<OsString>,
     /// The name of its bug. The bug is made if it does not exist.
     pub bug: String,
-    /// Whether an open bug that excuses or resembles the failure takes the place of that one.
+    /// Whether an open bug that excuses the failure takes the place of that one.
     pub may_join: bool,
     /// The bug's place in a tracker.
     pub link: Option<String>,
@@ -41,8 +41,6 @@ pub struct Filed {
     pub is_tested: bool,
     /// Whether the bug had been closed.
     pub is_reopened: bool,
-    /// Whether the failure has joined a bug that it only resembles.
-    pub is_guessed: bool,
     /// How an execution near the schedule has ended its process, so that the rules rest on fewer experiments.
     pub death: Option<String>,
 }
@@ -82,7 +80,7 @@ impl Filing {
         // The servers of all campaigns share a directory, and their rules have only faults.
         let may_join = self.may_join && !starts_programs;
         let asked = all.iter().filter(|bug| bug.name == self.bug || (may_join && bug.state == State::Open));
-        let asked: Vec<Bug> = asked.map(BugFile::as_bug).collect();
+        let asked: Vec<Bug> = asked.map(|bug| bug.as_bug(loaded.target)).collect();
         let excuse = case.as_ref().map_or_default(|case| bench(loaded).excuse(&asked, case));
         let unexcused = case.as_ref().filter(|_| excuse.bug().is_none());
         let proposal = match unexcused {
@@ -90,8 +88,7 @@ impl Filing {
             None if case.is_none() => Proposal::untested(loaded),
             None => None,
         };
-        let resembled = proposal.as_ref().filter(|_| may_join).and_then(|it| resembled(session, &all, it));
-        let name = excuse.bug().or(resembled.as_deref()).unwrap_or(&self.bug);
+        let name = excuse.bug().unwrap_or(&self.bug);
         let mut bug = match all.iter().position(|bug| bug.name == name) {
             Some(at) => all.swap_remove(at),
             None => BugFile::new(directory, name, &self.since)?,
@@ -115,14 +112,7 @@ impl Filing {
             former.save(session)?;
         }
         let added = bug.rules[rules_before..].to_vec();
-        Ok(Some(Filed {
-            bug,
-            added,
-            is_tested: case.is_some(),
-            is_reopened,
-            is_guessed: resembled.is_some(),
-            death: None,
-        }))
+        Ok(Some(Filed { bug, added, is_tested: case.is_some(), is_reopened, death: None }))
     }
 
     /// Makes the bug excuse the execution as it was found. That is what a campaign tests, and minimizing may
@@ -137,7 +127,7 @@ impl Filing {
         let load = |path| schedules::load_with(session, path, Some(loaded.target), loaded.spec.as_ref()).ok();
         let Some(mut found) = self.as_found.as_ref().map(Path::new).and_then(load) else { return Ok(()) };
         let Some(case) = recorded_case(&mut found) else { return Ok(()) };
-        if bench(&mut found).excuse(&[bug.as_bug()], &case).bug().is_none() {
+        if bench(&mut found).excuse(&[bug.as_bug(loaded.target)], &case).bug().is_none() {
             let settings = found.setup.settings.clone();
             let near = explored(&mut found, &case, depth);
             let rules = bench(&mut found).propose(&case, near.as_slice(), &settings);
@@ -156,7 +146,6 @@ fn recorded_case(loaded: &mut Loaded<'_>) -> Option<Case> {
 
 /// The rules for a case.
 struct Proposal {
-    violation: Violation,
     rules: Vec<Rule>,
     /// How many neighbors of the schedule they describe, if those have run.
     failing_neighbors: Option<u32>,
@@ -173,7 +162,7 @@ impl Proposal {
         let as_found = shrunk::as_found(loaded.target, &loaded.setup.settings, comments);
         let rules = bench(loaded).propose(case, near.iter().chain(&branches), &as_found);
         let failing_neighbors = near.map(|near| near.covered_by(&rules).0);
-        Self { violation: case.violation.clone(), rules, failing_neighbors }
+        Self { rules, failing_neighbors }
     }
 
     /// The rule for a schedule that cannot be replayed here, from its text alone.
@@ -181,7 +170,7 @@ impl Proposal {
         let Expectation::Fail { property, .. } = &loaded.file.header.expect else { return None };
         let case = Case::new(Violation::new("", property.clone(), ""), loaded.file.schedule.choices.clone());
         let rules = vec![Rule::untested(&case, loaded.setup.contract, loaded.run.vocabulary())];
-        Some(Self { violation: case.violation, rules, failing_neighbors: None })
+        Some(Self { rules, failing_neighbors: None })
     }
 
     fn add_to(self, bug: &mut BugFile) -> Result<(), Error> {
@@ -190,34 +179,6 @@ impl Proposal {
         }
         self.rules.iter().try_for_each(|rule| bug.add_rule(rule))
     }
-}
-
-/// The name of the open bug that a failure resembles most.
-fn resembled(session: &Session<'_>, all: &[BugFile], proposal: &Proposal) -> Option<String> {
-    let Proposal { violation, rules, .. } = proposal;
-    let own = Fingerprint::of(violation).to_string();
-    let is_panic = Source::of(violation) == Some(Source::Panic);
-    let score = |bug: &BugFile| {
-        let is_own = |path: PathBuf| match expectation(session, &path) {
-            Some(Expectation::Fail { fingerprint, .. }) => fingerprint == own,
-            _ => false,
-        };
-        let has_fingerprint = bug.schedule_paths().any(is_own);
-        // A bug that has only panicked is caught where it happens, so a panic elsewhere has another cause.
-        let mut properties = bug.rules.iter().flat_map(|rule| &rule.properties);
-        if is_panic && !has_fingerprint && properties.all(|it| *it == violation.property) {
-            return None;
-        }
-        let of_rule = |old: &Rule| {
-            // Panics in two places are two symptoms, although one pattern fits both.
-            let is_same = old.covers(violation) && (violation.detail.is_empty() || has_fingerprint);
-            rules.iter().filter_map(|new| old.resemblance(new, is_same)).max()
-        };
-        // A detail, such as the place of a panic, says more than any number of shared needs.
-        Some((has_fingerprint && !violation.detail.is_empty(), bug.rules.iter().filter_map(of_rule).max()?))
-    };
-    let open = all.iter().filter(|bug| bug.state == State::Open);
-    open.filter_map(|bug| Some((score(bug)?, &bug.name))).max().map(|(_, name)| name.clone())
 }
 
 fn explored(loaded: &mut Loaded<'_>, case: &Case, depth: Depth) -> Option<Neighborhood> {

@@ -1,29 +1,24 @@
-//! The experiments on a known bug, and what a campaign says of it. [`keeping`](crate::keeping) has the
-//! commands that start those experiments.
+//! Known bugs: `keep` files a failure under one, a campaign says how each stands, and `regress --fixed` closes
+//! it. `base` asks the build before a change whether a failure is older than that.
 
+pub(crate) mod base;
+mod close;
 mod filing;
-mod job;
+mod keep;
 mod mistakes;
 mod near;
 mod standing;
 
-pub(crate) use filing::Depth;
+pub use close::{Closing, bugs_of, close_guarded};
 pub use filing::{Filed, Filing};
-pub(crate) use job::{BugJob, BugOutcome};
+pub(crate) use keep::FileBug;
+pub use keep::file;
 pub(crate) use mistakes::mistakes;
-pub(crate) use near::Near;
+pub(crate) use near::{Near, SearchNear};
 pub(crate) use standing::standing;
 
 use misrule_engine::bugs::{Bench, Case};
-use misrule_files::schedules::{self, Loaded};
-use misrule_host::files::read;
-use misrule_host::session::Session;
-use misrule_world::Expectation;
-use std::path::Path;
-
-pub(crate) fn expectation(session: &Session<'_>, path: &Path) -> Option<Expectation> {
-    Some(schedules::header_of(&read(session, path).ok()?)?.expect)
-}
+use misrule_files::schedules::Loaded;
 
 fn bench<'a>(loaded: &'a mut Loaded<'_>) -> Bench<'a> {
     let Loaded { attached, setup, run, file, .. } = loaded;

@@ -8,10 +8,10 @@ use misrule_files::status::{BugStatus, Stage};
 /// The status of each bug, after these failures. `open` has those that excuse failures.
 pub(crate) fn standing(files: &[BugFile], open: &[Bug], failures: &[Failure]) -> Vec<BugStatus> {
     let one = |file: &BugFile| {
-        let Bug { name, entries, .. } = file.as_bug();
+        let name = file.name.clone();
         let is_of_entry = |failure: &Failure| {
             Source::of(&failure.violation) == Some(Source::Regression)
-                && entries.contains(&failure.violation.detail)
+                && file.lists(&failure.violation.detail)
         };
         let state = match (open.iter().any(|bug| bug.name == name), failures.iter().any(is_of_entry)) {
             (true, false) => Stage::Ongoing,

@@ -1,25 +1,42 @@
 //! Distributes file jobs over workers. If a job kills its worker, the other jobs continue.
 
-use super::{Answer, Event, FileJob, Order, Outcome, Pool, Progress};
+use super::file_job::{Carried, FileJob, Outcome};
+use super::{Answer, Event, Order, Pool, Progress, was_silent};
+use crate::corpus::job::{Death, Job, Take};
 use crate::options::Limits;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_host::{interrupt, startup};
-use misrule_world::Violation;
 use std::collections::BTreeMap;
 
-/// A callback that gets a job's index, its outcome or the cause of its worker's death, and its duration in
-/// seconds.
-pub(crate) type Take<'a> = dyn FnMut(usize, Result<Outcome, Violation>, f64) -> Result<(), Error> + 'a;
+impl<J: Carried> Job for J {
+    type Outcome = J::Outcome;
 
-/// Does one job for each entry of `starts_programs`, in any order; fewer after Ctrl-C.
-pub(crate) fn run_file_jobs(
+    fn run_all(
+        session: &Session<'_>,
+        limits: Limits,
+        starts_programs: &[bool],
+        job: &dyn Fn(usize) -> Self,
+        take: &mut Take<'_, J::Outcome>,
+    ) -> Result<(), Error> {
+        run_file_jobs(session, limits, starts_programs, &|at| job(at).wrap(), &mut |at, outcome, seconds| {
+            let outcome = outcome.map(J::unwrap).transpose();
+            take(
+                at,
+                outcome.ok_or_else(|| Error::Internal("a job has another job's result".to_owned()))?,
+                seconds,
+            )
+        })
+    }
+}
+
+fn run_file_jobs(
     session: &Session<'_>,
     limits: Limits,
     starts_programs: &[bool],
     job: &dyn Fn(usize) -> FileJob,
-    take: &mut Take<'_>,
+    take: &mut Take<'_, Outcome>,
 ) -> Result<(), Error> {
     let count = starts_programs.len();
     let Some(mut pool) = Pool::new(session, limits.workers(session).min(count), limits, None) else {
@@ -52,7 +69,7 @@ pub(crate) fn run_file_jobs(
             }
             Event::Progress(_) => continue,
             Event::Answer(Answer::FileJob(outcome)) => Ok(outcome.map_err(Error::Write)?),
-            Event::Died(violation) => Err(violation),
+            Event::Died(violation) => Err(Death { was_silent: was_silent(&violation), violation }),
             Event::Answer(_) | Event::Lost => {
                 return Err(Error::Internal("a job has no result".to_owned()));
             }
@@ -69,7 +86,7 @@ fn run_here(
     session: &Session<'_>,
     count: usize,
     job: &dyn Fn(usize) -> FileJob,
-    take: &mut Take<'_>,
+    take: &mut Take<'_, Outcome>,
 ) -> Result<(), Error> {
     let mut opened = None;
     for at in (0..count).take_while(|_| !interrupt::requested()) {

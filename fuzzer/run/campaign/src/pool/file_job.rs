@@ -1,44 +1,56 @@
-//! File jobs: work on one file each, outside a campaign.
+//! File jobs as the protocol carries them: work on one file each, outside a campaign.
 
-use crate::bugs::{BugJob, BugOutcome};
-use crate::coverage::{Measure, Measured, Opened};
-use crate::entry::{self, Repairing, ServerTest, Tested};
-use misrule_files::spec::Spec;
-use misrule_host::exit::Error;
+use crate::bugs::{FileBug, Filed, Near, SearchNear};
+use crate::corpus::coverage::{MeasureJob, Measured, Opened};
+use crate::corpus::regress::{RegressJob, Tested};
 use misrule_host::session::Session;
-use misrule_search::Point;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
-use std::ffi::OsString;
-use std::path::Path;
 
-#[derive(Serialize, Deserialize)]
-pub(crate) enum FileJob {
-    /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec`
-    /// replaces its own.
-    Replay { file: OsString, update: bool, spec: Option<Spec>, server: Option<ServerTest> },
-    /// Repair a file whose replay gave `tested`.
-    Repair { file: OsString, tested: Tested, how: Repairing, server: Option<ServerTest> },
-    /// Execute a file of a coverage corpus.
-    Measure { how: Measure, file: OsString, keep: Option<BTreeSet<Point>> },
-    /// Experiment on a schedule of a bug.
-    Bug(BugJob),
+/// A kind of job, and its variants of [`FileJob`] and [`Outcome`].
+pub(crate) trait Carried {
+    type Outcome;
+
+    fn wrap(self) -> FileJob;
+
+    /// `None` if the outcome is of another kind of job.
+    fn unwrap(outcome: Outcome) -> Option<Self::Outcome>;
 }
 
-/// The result of a file job.
-#[derive(Serialize, Deserialize)]
-pub(crate) enum Outcome {
-    Tested(Tested),
-    Measured(Result<Measured, String>),
-    Bug(BugOutcome),
+macro_rules! jobs {
+    ($($variant:ident($job:ty) -> $outcome:ty,)*) => {
+        #[derive(Serialize, Deserialize)]
+        pub(crate) enum FileJob {
+            $($variant($job),)*
+        }
+
+        /// The result of a file job.
+        #[derive(Serialize, Deserialize)]
+        pub(crate) enum Outcome {
+            $($variant($outcome),)*
+        }
+
+        $(impl Carried for $job {
+            type Outcome = $outcome;
+
+            fn wrap(self) -> FileJob {
+                FileJob::$variant(self)
+            }
+
+            fn unwrap(outcome: Outcome) -> Option<$outcome> {
+                if let Outcome::$variant(outcome) = outcome { Some(outcome) } else { None }
+            }
+        })*
+    };
+}
+
+jobs! {
+    Regress(RegressJob) -> Tested,
+    Measure(MeasureJob) -> Result<Measured, String>,
+    FileBug(FileBug) -> Option<Filed>,
+    SearchNear(SearchNear) -> Near,
 }
 
 impl FileJob {
-    /// The job to execute a file of a coverage corpus, and to make its text for `keep`.
-    pub(crate) fn measure(how: &Measure, file: &Path, keep: Option<BTreeSet<Point>>) -> Self {
-        Self::Measure { how: how.clone(), file: OsString::from(file), keep }
-    }
-
     /// Runs the job. An error describes a failure of the machine. `opened` caches the world between jobs, and
     /// `alive` is called after each step or execution.
     pub(super) fn run(
@@ -48,21 +60,10 @@ impl FileJob {
         alive: &mut dyn FnMut(),
     ) -> Result<Outcome, String> {
         let outcome = match self {
-            Self::Replay { file, update, spec, server } => {
-                entry::test(session, Path::new(&file), update, spec.as_ref(), server.as_ref(), alive)
-                    .map(Outcome::Tested)
-            }
-            Self::Repair { file, tested, how, server } => {
-                how.repair(session, Path::new(&file), &tested, server.as_ref(), alive).map(Outcome::Tested)
-            }
-            Self::Bug(job) => job.run(session).map(Outcome::Bug),
-            Self::Measure { how, file, keep } => {
-                misrule_host::project::find_scripts_near(session, Path::new(&file));
-                match how.run(session, Path::new(&file), keep.as_ref(), opened, alive) {
-                    Err(error @ Error::Write(_)) => Err(error),
-                    measured => Ok(Outcome::Measured(measured.map_err(|error| error.to_string()))),
-                }
-            }
+            Self::Regress(job) => job.run(session, alive).map(Outcome::Regress),
+            Self::Measure(job) => job.run(session, opened, alive).map(Outcome::Measure),
+            Self::FileBug(job) => job.run(session).map(Outcome::FileBug),
+            Self::SearchNear(job) => job.run(session).map(Outcome::SearchNear),
         };
         outcome.map_err(|error| error.to_string())
     }

@@ -11,8 +11,6 @@ mod protocol;
 mod shortage;
 mod worker;
 
-pub(crate) use batch::run_file_jobs;
-pub(crate) use file_job::{FileJob, Outcome};
 pub(crate) use journal::{JournalContent, read_journal};
 pub(crate) use processes::running;
 pub(crate) use protocol::{Answer, CampaignConfig, Order, Progress};

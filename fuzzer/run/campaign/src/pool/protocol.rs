@@ -1,7 +1,7 @@
 //! The messages between a supervisor and its workers.
 
 use super::file_job::{FileJob, Outcome};
-use crate::base::Base;
+use crate::bugs::base::Base;
 use crate::corpus::Corpus;
 use crate::goals::Witness;
 use crate::options::Options;

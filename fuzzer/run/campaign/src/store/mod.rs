@@ -8,7 +8,7 @@ mod shared;
 pub(crate) use shared::options_at;
 pub use shared::supervisors;
 
-use crate::coverage::Seeds;
+use crate::corpus::coverage::Seeds;
 use crate::exchange::{self, Exchange, ExchangeError, Put};
 use crate::log;
 use crate::options::{Purpose, Start};

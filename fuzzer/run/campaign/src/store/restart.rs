@@ -1,6 +1,6 @@
 //! Suggests a command for a campaign that cannot be resumed because its code has changed.
 
-use crate::coverage::OWN;
+use crate::corpus::coverage::OWN;
 use crate::options::Options;
 use crate::plan::Plan;
 use misrule_files::folder::Folder;

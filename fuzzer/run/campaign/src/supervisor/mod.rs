@@ -12,8 +12,8 @@ mod view;
 
 pub(crate) use view::View;
 
-use crate::base::Base;
-use crate::coverage::{CorpusWriter, Growth};
+use crate::bugs::base::Base;
+use crate::corpus::coverage::{CorpusWriter, Growth};
 use crate::goals::Witness;
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;

@@ -5,10 +5,12 @@
 mod read;
 
 use crate::listing::entries_in;
+use crate::migrate;
 use misrule_engine::bugs::{Bug, NEIGHBORS, Need, Rule};
 use misrule_host::exit::Error;
 use misrule_host::files::{read_text, rewrite, write};
 use misrule_host::session::Session;
+use misrule_world::Target;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fmt::Write as _;
@@ -108,10 +110,20 @@ impl BugFile {
         self.schedules.iter().map(|name| self.path.with_file_name(name))
     }
 
-    /// The bug as the search knows it.
-    pub fn as_bug(&self) -> Bug {
+    /// Whether it lists the schedule with this path, as it is shown.
+    pub fn lists(&self, shown: &str) -> bool {
+        self.schedule_paths().any(|path| path.display().to_string() == shown)
+    }
+
+    /// The bug as a search of `target` knows it.
+    pub fn as_bug(&self, target: &Target) -> Bug {
         let entries = self.schedule_paths().map(|path| path.display().to_string()).collect();
-        Bug { name: self.name.clone(), entries, rules: self.rules.clone() }
+        let today = |rule: &Rule| Rule {
+            needs: migrate::needs(target, &rule.needs),
+            unless: migrate::needs(target, &rule.unless),
+            ..rule.clone()
+        };
+        Bug { name: self.name.clone(), entries, rules: self.rules.iter().map(today).collect() }
     }
 
     /// Changes its state.

@@ -1,6 +1,6 @@
 //! `failure.json`.
 
-use crate::folder::Layout;
+use crate::migrate::Layout;
 use misrule_engine::{Failure, Shrunk, Source};
 use misrule_report as report;
 use misrule_search::Found;
@@ -126,11 +126,9 @@ impl Record {
         serde_json::from_slice(&bytes).ok()
     }
 
-    /// The JSON object. `oracle` is another name for `checker`.
+    /// The JSON object.
     pub fn json(&self) -> Value {
-        let mut object = serde_json::json!(self);
-        object["oracle"] = self.checker.as_str().into();
-        object
+        serde_json::json!(self)
     }
 
     /// The words for a failure that an earlier run had too.

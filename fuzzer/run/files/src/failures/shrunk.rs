@@ -1,5 +1,6 @@
 //! The settings of a minimized schedule, and the comment that says what they were when its failure was found.
 
+use crate::migrate;
 use misrule_engine::{Shrunk, settings_with};
 use misrule_host::exit::Error;
 use misrule_world::{Comment, CommentPlace, Settings, Setup, Target};
@@ -34,6 +35,7 @@ pub fn as_found<'a>(
 ) -> Settings {
     let before = lines.find_map(|line| line.strip_prefix(COMMENT)).unwrap_or_default();
     let before = before.split_whitespace().filter_map(|word| word.split_once('='));
+    let before = before.filter_map(|(name, value)| Some((migrate::setting(target, name)?, value)));
     settings_with(target, settings, before).unwrap_or_else(|_| settings.clone())
 }
 

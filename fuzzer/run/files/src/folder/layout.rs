@@ -1,6 +1,4 @@
-//! The names of failures' directories and files, in this release and in the first.
-
-use std::path::Path;
+//! The names of the schedules in a run directory, and of the directory of its failures.
 
 /// The directory of all failures, in a run directory.
 pub const FAILURES: &str = "failures";
@@ -10,27 +8,3 @@ pub const INCONCLUSIVE: &str = "inconclusive.schedule";
 pub const AS_FOUND: &str = "found.schedule";
 /// The smallest schedule that shows a failure.
 pub const MINIMIZED: &str = "minimized.schedule";
-
-/// The names that a run directory uses for failures.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Layout {
-    /// The directory with a directory for each failure.
-    pub failures: &'static str,
-    /// The description of a failure, in its directory.
-    pub json: &'static str,
-    /// The page of a failure, in its directory.
-    pub page: &'static str,
-}
-
-impl Layout {
-    pub(crate) const EARLY: Self = Self { failures: "findings", json: "finding.json", page: "finding.html" };
-    const CURRENT: Self = Self { failures: FAILURES, json: "failure.json", page: "failure.html" };
-
-    /// All layouts, the current one first.
-    pub const ALL: [Self; 2] = [Self::CURRENT, Self::EARLY];
-
-    /// The layout of a run folder; the current one if it has none.
-    pub fn of(run: &Path) -> Self {
-        Self::ALL.into_iter().find(|layout| run.join(layout.failures).is_dir()).unwrap_or(Self::CURRENT)
-    }
-}

@@ -4,7 +4,9 @@
 mod layout;
 mod name;
 
-pub use layout::{AS_FOUND, FAILURES, INCONCLUSIVE, Layout, MINIMIZED};
+pub use layout::{AS_FOUND, FAILURES, INCONCLUSIVE, MINIMIZED};
+
+pub use crate::migrate::Layout;
 pub use name::{Name, SAFE_MAX, failure_id, id, safe};
 
 use misrule_host::clock;

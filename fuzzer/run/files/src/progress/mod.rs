@@ -1,7 +1,7 @@
 //! The progress files of a run directory: `stats.jsonl` has samples over time, and `status.json` the current
 //! state.
 
-use crate::early_run;
+use crate::migrate::early_run;
 use crate::status::{Sample, Status};
 use misrule_host::exit::Error;
 use misrule_host::files;

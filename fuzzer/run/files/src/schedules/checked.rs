@@ -2,20 +2,75 @@
 
 use super::Loaded;
 use crate::spec;
-use crate::upgrade::former_settings;
 use misrule_engine::{RecoveryEnd, Replay, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
 use misrule_world::{Expectation, text};
+use serde::{Serialize, Serializer};
+use std::fmt;
+
+/// How a replay compares with the schedule's header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// Nothing fails.
+    Pass,
+    /// It fails, and the header records no other failure.
+    Fail,
+    /// It shows another failure than the header records.
+    Other,
+    /// Nothing fails, but some choices do not fit the program.
+    Drift,
+    /// It has the recorded result, with another trace.
+    Diverged,
+    /// Nothing fails, but the replay is inconclusive.
+    Unknown,
+}
+
+impl Verdict {
+    /// Its word in output.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Pass => "pass",
+            Self::Fail => "fail",
+            Self::Other => "other",
+            Self::Drift => "drift",
+            Self::Diverged => "diverged",
+            Self::Unknown => "unknown",
+        }
+    }
+
+    /// The exit code of `replay`.
+    pub const fn code(self) -> u8 {
+        match self {
+            Self::Pass => OK,
+            Self::Fail | Self::Other => FOUND,
+            Self::Drift | Self::Diverged => DIVERGED,
+            Self::Unknown => UNKNOWN,
+        }
+    }
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.word())
+    }
+}
+
+impl Serialize for Verdict {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.word())
+    }
+}
 
 /// The result of a replay, compared with the schedule's header.
 pub struct Checked {
-    /// `pass`, `fail`, `other`, `drift`, `diverged` or `unknown`.
+    /// Delete this field and the next once all commands call [`verdict`](Self::verdict()).
     pub verdict: &'static str,
     /// The exit code of that verdict.
     pub code: u8,
+    compared: Verdict,
     /// The replay itself.
     pub replay: Replay,
-    /// Sentences about how the replay differs from the header.
+    /// Sentences about how the replay differs from the header. If it is inconclusive, the first says why.
     pub notes: Vec<String>,
     /// An evaluation error of the specification, or a call that is not simulated. The verdict means nothing
     /// then.
@@ -23,6 +78,11 @@ pub struct Checked {
 }
 
 impl Checked {
+    /// How the replay compares with the header.
+    pub fn verdict(&self) -> Verdict {
+        self.compared
+    }
+
     /// Returns the error that ended the replay, or else `self`.
     pub fn evaluated(mut self) -> Result<Self, Error> {
         self.error.take().map_or(Ok(self), Err)
@@ -62,8 +122,7 @@ impl Loaded<'_> {
         let mut notes = self.origin.notes(&replay.trace_hash);
         notes.extend(self.spec_note());
         notes.extend(crate::processor::difference(self.target, &self.file));
-        let other_version =
-            header.version != self.target.version && former_settings(self.target, header).is_none();
+        let other_version = header.version != self.target.version && !self.origin.implies_version;
         if other_version {
             notes.push(format!(
                 "written for {} {}, replayed on {}",
@@ -75,36 +134,36 @@ impl Loaded<'_> {
         let inexact = self.run.enabled().inexact();
         notes.extend(inexact.map(|why| format!("the replay is not exact: {why}")));
         let drifts = !replay.drift.is_empty();
-        let (mut verdict, mut code) = match (&header.expect, &shown) {
-            (_, None) if drifts => ("drift", DIVERGED),
-            (_, None) => ("pass", OK),
-            (Expectation::Fail { fingerprint, .. }, Some(shown)) if fingerprint != shown => ("other", FOUND),
-            (_, Some(_)) => ("fail", FOUND),
+        let mut verdict = match (&header.expect, &shown) {
+            (_, None) if drifts => Verdict::Drift,
+            (_, None) => Verdict::Pass,
+            (Expectation::Fail { fingerprint, .. }, Some(shown)) if fingerprint != shown => Verdict::Other,
+            (_, Some(_)) => Verdict::Fail,
         };
-        if let (Expectation::Fail { property, fingerprint }, "pass" | "other") = (&header.expect, verdict) {
+        if let (Expectation::Fail { property, fingerprint }, Verdict::Pass | Verdict::Other) =
+            (&header.expect, verdict)
+        {
             notes.push(format!("the header expects {property} ({fingerprint})"));
         }
         let gave_up = gave_up.map(|why| format!("inconclusive: the specification stopped following: {why}"));
-        if let (None, Some(why)) = (&shown, self.why_inconclusive(&replay).or(gave_up)) {
-            notes.push(why);
-            if code == OK {
-                verdict = "unknown";
-                code = UNKNOWN;
-            }
+        let inconclusive = shown.is_none().then(|| self.why_inconclusive(&replay).or(gave_up)).flatten();
+        if verdict == Verdict::Pass && inconclusive.is_some() {
+            verdict = Verdict::Unknown;
         }
-        notes.extend(self.undecided().filter(|_| code == OK));
+        notes.splice(..0, inconclusive);
+        notes.extend(self.undecided().filter(|_| verdict == Verdict::Pass));
         let as_expected = match &header.expect {
             Expectation::None => true,
             Expectation::Pass => shown.is_none(),
             Expectation::Fail { fingerprint, .. } => shown.as_ref() == Some(fingerprint),
         };
+        notes.extend(self.origin.caveat().filter(|_| drifts || !as_expected).map(str::to_owned));
         let recorded = header.trace_hash.as_ref().filter(|recorded| **recorded != replay.trace_hash);
         if let Some(recorded) = recorded {
             notes.push(format!("the trace hash is {}, the header records {recorded}", replay.trace_hash));
             // A program has no version that its author could raise, and any edit may change its messages.
             if as_expected && !drifts && !other_version && self.target.capabilities().replays_exactly {
-                verdict = "diverged";
-                code = DIVERGED;
+                verdict = Verdict::Diverged;
                 notes.push(format!(
                     "same version, other trace: the schedule was edited, the target was changed without a \
                      new version, or it is not deterministic (hash order, a clock, a thread); which step \
@@ -115,7 +174,7 @@ impl Loaded<'_> {
             }
         }
         let error = replay.violation.as_ref().and_then(|it| spec::evaluated(self.spec.as_ref(), it).err());
-        Checked { verdict, code, replay, notes, error }
+        Checked { verdict: verdict.word(), code: verdict.code(), compared: verdict, replay, notes, error }
     }
 
     /// Why a replay without a violation is inconclusive. `None` if it passes.
@@ -128,20 +187,22 @@ impl Loaded<'_> {
         }
         if self.run.about().tally.undecided.iter().any(|(name, count)| *name == "node-settles" && *count > 0)
         {
-            return Some("a program was too busy or printed too much; `--log` says which".to_owned());
+            return Some(
+                "inconclusive: a program was too busy or printed too much; `--log` says which".to_owned(),
+            );
         }
         let is_of_servers = self.target.is_of_servers();
         if is_of_servers
             && self.spec.is_none()
             && self.setup.settings.iter().any(|it| it == ("checker", "spec"))
         {
-            return Some("`checker` is `spec`, but no specification is given".to_owned());
+            return Some("inconclusive: `checker` is `spec`, but no specification is given".to_owned());
         }
         let recovered = replay.recovery.filter(|recovered| recovered.end == RecoveryEnd::Unknown)?;
         let promises =
             self.run.recovery().map(|policy| policy.refusal(recovered.core, self.run.enabled().nodes));
         let why = promises.flatten().unwrap_or_else(|| format!("{} promises no progress", self.target.name));
-        Some(format!("no progress, but a perpetual partition refutes nothing: {why}"))
+        Some(format!("inconclusive: no progress, but a perpetual partition refutes nothing: {why}"))
     }
 
     /// The line of a choice in the file.

@@ -5,25 +5,25 @@ mod positions;
 
 use crate::described::Described;
 use crate::folder;
+use crate::migrate::{self, Converted, Origin, Stored, convert};
 use crate::named;
 use crate::processor;
 use crate::renumber::renumber;
 use crate::resolve;
 use crate::spec::{self, Spec};
-use crate::upgrade::{Origin, Upgraded, add_former_settings, upgrade};
-use misrule_engine::{Fingerprint, Source};
+use misrule_engine::{Fingerprint, Replay, Source};
 use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_host::project;
 use misrule_host::session::Session;
-use misrule_world::text::{self, ParseError, SpecLines};
+use misrule_world::text::{self, SpecLines};
 use misrule_world::{
     Choice, Comment, Expectation, Header, Run, Schedule, ScheduleFile, Setup, Target, Vocabulary, whole_core,
 };
 use positions::{Positions, Replaced};
 use std::path::Path;
 
-pub use checked::Checked;
+pub use checked::{Checked, Verdict};
 
 /// A schedule that was read, with its target opened as the header says.
 pub struct Loaded<'a> {
@@ -43,7 +43,7 @@ pub struct Loaded<'a> {
     pub run: Box<dyn Run>,
     /// Header and choices.
     pub file: ScheduleFile,
-    /// The file's original format, and the changes that converting it made.
+    /// What the release that wrote the file means for it.
     pub origin: Origin,
     /// The former defaults that the file implies by not stating them.
     implied: Vec<(String, String)>,
@@ -87,7 +87,7 @@ pub fn load_completed<'a>(
     let complete = |(header, target): (Header, &Target)| {
         // A wrong flag is no error of the file.
         resolve::settings(target, &overridden(Vec::new(), set))?;
-        resolve::whole_tables(target, &overridden(header.settings, set))
+        resolve::whole_tables(target, &overridden(migrate::settings(target, header.settings), set))
     };
     let settings = header.zip(target).map(complete).transpose()?;
     let spec = spec_of(session, path, &bytes)?;
@@ -133,16 +133,16 @@ pub fn load_described<'a>(
 pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a>, Vocabulary), Error> {
     let shown = path.display().to_string();
     let bytes = folder::read(session, path)?;
-    let bad = |error| Error::parse(&shown, &error);
-    let (mut header, body) = text::utf8(&bytes).and_then(text::parse_header).map_err(bad)?;
-    let target = session.target(&header.target)?;
+    let (stored, target) = stored(&shown, &bytes, |name| session.target(name))?;
+    let (mut header, body) = (stored.header.clone(), stored.body());
     resolve::drop_unknown(target, &mut header.settings);
     let bare = ScheduleFile { header, ..ScheduleFile::default() };
     let bare = text::print_with_spec(&bare, body.spec().map(|(lines, _)| lines), &Vocabulary::default());
     let mut loaded = parse_of(shown.clone(), bare.as_bytes(), target, spec_of(session, path, &bytes)?)?;
-    let (file, written) =
-        text::parse_foreign(loaded.file.header, body, loaded.run.vocabulary()).map_err(bad)?;
+    let (file, written) = text::parse_foreign(loaded.file.header, body, loaded.run.vocabulary())
+        .map_err(|error| Error::parse(&shown, &error))?;
     loaded.file = file;
+    loaded.origin.is_of_earlier_machine = stored.is_of_earlier_machine;
     Ok((loaded, written))
 }
 
@@ -157,8 +157,7 @@ pub fn spec_of(session: &Session<'_>, path: &Path, bytes: &[u8]) -> Result<Optio
 
 /// What a schedule records of a specification, and on which line.
 pub fn spec_lines(bytes: &[u8]) -> Option<(SpecLines, usize)> {
-    let (_, body) = text::utf8(bytes).and_then(text::parse_header).ok()?;
-    body.spec().map(|(lines, line)| (lines.clone(), line))
+    Stored::parse(bytes).ok()?.body().spec().map(|(lines, line)| (lines.clone(), line))
 }
 
 fn check_target(name: &str, only: &Target) -> Result<(), Error> {
@@ -176,9 +175,29 @@ pub fn parse_of<'a>(
     parse(shown, bytes, spec, |name| check_target(name, target).map(|()| target))
 }
 
-/// The header of a schedule, if it can be read. No target is opened.
+/// The header of a schedule as it is written, if it can be read. Its settings may be those of an earlier
+/// release; [`stored`] has today's.
 pub fn header_of(bytes: &[u8]) -> Option<Header> {
-    text::utf8(bytes).and_then(text::parse_header).ok().map(|(header, _)| header)
+    Stored::parse(bytes).ok().map(|stored| stored.header)
+}
+
+/// Reads a schedule's header in today's words, and finds its target without opening it. `shown` names the
+/// file in error messages.
+pub fn stored<'a>(
+    shown: &str,
+    bytes: &[u8],
+    find: impl FnOnce(&str) -> Result<&'a Target, Error>,
+) -> Result<(Stored, &'a Target), Error> {
+    let bad = |error| Error::parse(shown, &error);
+    let stored = Stored::parse(bytes).map_err(bad)?;
+    let target =
+        find(&stored.header.target).map_err(|error| Positions::new(shown, &stored, None).of_target(error))?;
+    Ok((stored.of(target).map_err(bad)?, target))
+}
+
+/// Like [`stored`], for a schedule of this target.
+pub fn stored_of(shown: &str, bytes: &[u8], target: &Target) -> Result<Stored, Error> {
+    Ok(stored(shown, bytes, |name| check_target(name, target).map(|()| target))?.0)
 }
 
 /// Whether the nodes of a schedule's target are processes; false if the file cannot be read.
@@ -208,24 +227,22 @@ fn parse_with<'a>(
     replaced: Option<&Replaced<'_>>,
     find: impl FnOnce(&str) -> Result<&'a Target, Error>,
 ) -> Result<Loaded<'a>, Error> {
-    let bad = |error: &ParseError| Error::parse(&shown, error);
-    let text = text::utf8(bytes).map_err(|error| bad(&error))?;
-    let (mut header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
-    let positions = Positions::new(&shown, &header, body.header_lines(), replaced);
-    let target = find(&header.target).map_err(|error| positions.of_target(error))?;
+    let (stored, target) = stored(&shown, bytes, find)?;
+    let (mut header, body) = (stored.header.clone(), stored.body());
+    let positions = Positions::new(&shown, &stored, replaced);
     if let Some(replaced) = replaced {
         header.settings = replaced.settings.to_vec();
     }
-    let stated = header.settings.len();
-    add_former_settings(target, &mut header);
-    let is_former = |(name, value): &&(String, String)| target.former_defaults.contains(&(name, value));
-    let implied = header.settings[stated..].iter().filter(is_former).cloned().collect();
+    let mut implied = migrate::implied_settings(target, &header);
+    header.settings.extend(implied.clone());
+    implied.retain(|(name, value)| target.former_defaults.contains(&(name, value)));
     let setup = positions.setup(target, &header)?;
     let recorded = body.spec().map(|(lines, _)| lines.clone());
     let run = target.open(&setup).map_err(|error| positions.of_refusal(target, &error))?;
-    let written = text::parse_written(header, body, run.vocabulary()).map_err(|error| bad(&error))?;
+    let written =
+        text::parse_written(header, body, run.vocabulary()).map_err(|error| Error::parse(&shown, &error))?;
     // Converting an old schedule runs the target without the specification.
-    let Upgraded { setup, mut run, mut file, origin } = upgrade(target, setup, run, &written);
+    let Converted { setup, mut run, mut file, origin } = convert(target, setup, run, &stored, &written);
     let attached = spec::attached(target, spec.as_ref(), &[])?;
     if spec.is_some() {
         run = attached.open(&setup).map_err(|error| positions.of_refusal(target, &error))?;
@@ -272,6 +289,11 @@ impl Loaded<'_> {
         let mut file = self.file.clone();
         file.header.settings.retain(|setting| !self.implied.contains(setting));
         print_file(&*self.run, &file, self.spec.as_ref())
+    }
+
+    /// Records the trace hash of a replay in the header, if the target's traces repeat.
+    pub fn record_trace(&mut self, replay: &Replay) {
+        self.file.header.trace_hash = self.target.recorded_of(&*self.run, &replay.trace_hash);
     }
 
     /// Whether the specification has another content than the header records.

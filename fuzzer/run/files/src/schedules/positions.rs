@@ -1,6 +1,7 @@
 //! Points an error in a schedule's setup at the line of the header that causes it.
 
 use crate::described::Described;
+use crate::migrate::Stored;
 use misrule_host::exit::Error;
 use misrule_host::project;
 use misrule_world::text::HeaderLines;
@@ -35,13 +36,9 @@ pub(super) struct Positions<'a> {
 }
 
 impl<'a> Positions<'a> {
-    pub(super) fn new(
-        shown: &'a str,
-        written: &Header,
-        lines: &HeaderLines,
-        replaced: Option<&'a Replaced<'a>>,
-    ) -> Self {
-        Self { shown, lines: lines.clone(), written: written.settings.clone(), replaced }
+    pub(super) fn new(shown: &'a str, stored: &Stored, replaced: Option<&'a Replaced<'a>>) -> Self {
+        let lines = stored.body().header_lines().clone();
+        Self { shown, lines, written: stored.header.settings.clone(), replaced }
     }
 
     /// The setup that a header describes.

@@ -24,8 +24,8 @@ use crate::varied::Drawn;
 use crate::watch::PLAIN;
 use misrule_history::sort::sort_by_number;
 use misrule_world::{
-    Choice, Contract, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, TOKIO_RULES, Tail,
-    Target, Vocabulary, whole_core,
+    Choice, Contract, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, Tail, Target,
+    Vocabulary, whole_core,
 };
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -325,10 +325,6 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// The setting, if it is a number that may shrink.
     fn integer(&self, setting: &Setting) -> Option<Integer> {
         let SettingKind::Integer { min, default, .. } = setting.kind else { return None };
-        // This number selects the simulator's rules. A lower one is older, not simpler.
-        if setting.name == TOKIO_RULES {
-            return None;
-        }
         Some(Integer { min, default, value: self.now.settings.integer(setting.name) })
     }
 

@@ -3,7 +3,7 @@
 
 use misrule_world::{
     Argument, BootError, Checker, Context, DrawName, Fields, Input, Operation, Report, Seen, Setting,
-    Settings, System, TOKIO_RULES, Target, Vocabulary, target,
+    Settings, System, Target, Vocabulary, target,
 };
 use std::fmt::Display;
 
@@ -108,5 +108,4 @@ pub(super) fn relay() -> Target {
     .setting(Setting::switch("history", true, "belongs to a checker"))
     .setting(Setting::words("audit", vec!["lax", "strict"], "lax", "belongs to a checker"))
     .setting(Setting::text("motto", "says nothing"))
-    .setting(Setting::integer(TOKIO_RULES, 1, 2, 2, "must stay"))
 }
