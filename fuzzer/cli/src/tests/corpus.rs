@@ -249,8 +249,10 @@ fn minimizing_relies_on_no_link_and_spares_what_people_wrote() {
     let untouched = sandbox.files("seeds");
     let refused = sandbox.on(FIXED, "corpus minimize seeds");
     assert_eq!((refused.code, sandbox.files("seeds")), (65, untouched), "{refused:?}");
-    let ran = sandbox.on(FIXED, "corpus minimize seeds --force");
+    // With several schedules for a point, the copy could be one of them.
+    let ran = sandbox.on(FIXED, "corpus minimize seeds --force --per-point 1");
     assert!(ran.code == 0 && ran.err.contains("no lens `gone@impl`"), "{ran:?}");
-    assert!(sandbox.read("seeds/story.schedule") == noted && !sandbox.0.join("seeds/copy.schedule").exists());
+    assert_eq!(sandbox.read("seeds/story.schedule"), noted);
+    assert!(!sandbox.0.join("seeds/copy.schedule").exists());
     assert_eq!(points(), before);
 }

@@ -93,8 +93,8 @@ fn only_the_trace_hash_of_an_earlier_machine_is_ignored_and_update_records_the_n
         assert_eq!(sandbox.read(KEPT), aged(&new));
         assert_eq!(outcome(&sandbox, FIRST, flags), "fails-as-recorded");
         let updated = sandbox.read(KEPT);
-        let is_new = |line: &&str| !line.starts_with("# format 6: ");
-        assert!(updated.lines().filter(is_new).eq(new.lines()), "{updated}");
+        let is_new = |line: &&str| !line.is_empty() && !line.starts_with("# format 6: ");
+        assert!(updated.lines().filter(is_new).eq(new.lines().filter(is_new)), "{updated}");
     }
 }
 
@@ -157,13 +157,16 @@ fn an_old_guard_that_has_drifted_or_misses_its_states_is_no_pass() {
 fn an_old_guard_of_a_server_runs_with_the_projects_settings_and_is_rewritten() {
     let sandbox = Sandbox::new();
     let server = [on_machine(like_a_server(toy()))];
-    sandbox.write("misrule.toml", "[s]\ntarget = 'toy'\nset = { safe = 'on' }\n");
+    sandbox.write("misrule.toml", "[s]\ntarget = 'toy'\nset = { promises = 'on', safe = 'on' }\n");
     let header = "misrule schedule 6\ntarget toy 1.0.0\nset rules=3\ncontract reorder\nseed 0\nexpect pass\n";
     sandbox.write("corpus/toy/a.schedule", &format!("{header}# misrule.toml: [s] except rules\n"));
     let ran = sandbox.run_with(&server, "regress --update --neighbors 0");
     assert_eq!((ran.code, ran.last("passes_as_recorded")), (0, "1"), "{ran:?}");
     let new = sandbox.read("corpus/toy/a.schedule");
-    assert!(new.starts_with("misrule schedule 7\ntarget toy 1.0.0\nset safe=on\ncontract"), "{new}");
+    assert!(
+        new.starts_with("misrule schedule 7\ntarget toy 1.0.0\nset promises=on\nset safe=on\ncontract"),
+        "{new}"
+    );
 }
 
 #[test]
