@@ -216,7 +216,7 @@ fn only_a_power_loss_is_a_new_boot_and_a_jump_ends_a_sleep_until_a_date() {
 ctypes.CDLL(None).clock_nanosleep(0, 1, (ctypes.c_long * 2)(int(time.time()) + 50), None)
 print('awake')";
     let store = after(Store::new("").with("jumps", &60).running(sleeper), server);
-    let log = log_of(&store, "request 1 run; request 1 clock-ahead 60; request 1 kill; crash 1; restart 1");
+    let log = log_of(&store, "request 1 run; clock-jump 1 +60; kill 1; crash 1; restart 1");
     let boots: Vec<_> = log.lines().filter_map(|line| line.split_once(" boot ")?.1.split_once(' ')).collect();
     let [("24", first), ("24", killed), ("1", rebooted)] = boots[..] else { panic!("{log}") };
     assert!(first == killed && first != rebooted && log.contains("command: awake"), "{log}");

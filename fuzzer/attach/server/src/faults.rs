@@ -3,7 +3,7 @@
 use crate::antithesis::COMMANDS_MAX;
 use crate::execution::Pending;
 use crate::node::{NodeStep, Role};
-use misrule_world::{Choice, Cluster, ServerFault};
+use misrule_world::{Choice, ServerFault};
 use std::time::Duration;
 
 impl NodeStep<'_> {
@@ -52,19 +52,6 @@ impl NodeStep<'_> {
         self.restart_server();
         self.kill(Role::Command);
         self.execution.record(self.node.me).has_bad_data = true;
-    }
-
-    /// Schedules before format 6 spell a stall and a disorder as draws.
-    pub(crate) fn take_draws(&mut self) {
-        for (draw, fault) in
-            [(Cluster::STALL, ServerFault::Stall), (Cluster::DISORDER, ServerFault::Disorder)]
-        {
-            if let Some(value) =
-                self.cx.fixed_draw(draw).and_then(|it| fault.at(self.node.me, it.cast_signed()))
-            {
-                self.inject(value);
-            }
-        }
     }
 
     /// A fault that ends a server also ends the template's commands, as the end of a container would. On a

@@ -25,7 +25,7 @@ fn next_event(
         let id = enabled.links.message(from, to, 0)?;
         Some((links.get(id)?.due, Choice::Deliver(id)))
     });
-    let timers = bits(enabled.awake()).filter_map(|node| {
+    let timers = bits(enabled.up).filter_map(|node| {
         Some((execution.records[usize::from(node)].due?, Choice::Timer { node, timer: 0 }))
     });
     packets.chain(timers).min_by_key(|(time, _)| *time)
@@ -34,7 +34,7 @@ fn next_event(
 /// The next request of a steady load, if it comes before this time.
 fn load_request(execution: &mut Execution, enabled: &Enabled, before: Duration) -> Option<Choice> {
     let due = |node| Some((execution.records[usize::from(node)].load.as_ref()?.due(enabled)?, node));
-    let (time, node) = bits(enabled.awake()).filter_map(due).min()?;
+    let (time, node) = bits(enabled.up).filter_map(due).min()?;
     let now = Some(execution.now.max(time)).filter(|time| *time < before)?;
     execution.now = now;
     let record = execution.record(node);
@@ -86,7 +86,7 @@ pub(crate) fn next(
     }
     // Only a node's step can report the time to the world, so the wait ends with one.
     let last = || {
-        bits(enabled.awake())
+        bits(enabled.up)
             .next()
             .filter(|_| execution.now < until)
             .map(|node| (until, Choice::Timer { node, timer: 0 }))

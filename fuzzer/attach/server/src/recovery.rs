@@ -226,7 +226,7 @@ impl RecoveryDriver {
         let lasts = |record: &NodeRecord| {
             record.stops_by.is_some() || record.stalled_until > execution.now + config.patience / 4
         };
-        if bits(self.core & enabled.awake()).any(|node| lasts(&execution.records[usize::from(node)])) {
+        if bits(self.core & enabled.up).any(|node| lasts(&execution.records[usize::from(node)])) {
             self.begun = execution.now;
             return wait(Cluster::SECOND);
         }

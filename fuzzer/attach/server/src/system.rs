@@ -123,10 +123,6 @@ impl NodeStep<'_> {
                 self.execution.add_fault(name, Some(me));
                 self.upgrade();
             }
-            Action::Kill => self.inject(Choice::Kill { node: me }),
-            Action::ShiftDate(sign) => {
-                self.inject(Choice::ClockJump { node: me, seconds: sign * argument.cast_signed() });
-            }
             Action::Operate => {
                 let patience = self.config.patience;
                 if self.program(Role::Command).as_ref().is_none_or(|last| last.started + patience < now) {
@@ -198,10 +194,9 @@ impl NodeStep<'_> {
             digest,
             work: self.execution.work,
             busiest,
-            has_v3_rules: false,
             is_parallel: Cluster::has_two_processors(self.cx.seed()),
             read: self.config.read_operation(),
-            kill: self.config.entry.operations.len() as u8,
+            jump_max: self.config.jump_max,
             load: bits(self.config.operations_with(|action| matches!(action, Action::Load))).next(),
             commands: self.config.operations_with(|action| matches!(action, Action::Command(_))),
             exclusions: self.execution.exclusions(self.config),
@@ -288,7 +283,6 @@ impl Servers {
         own_call(|| {
             // If the call unwinds, that ends the series.
             let series = self.series.take();
-            step.take_draws();
             step.begin();
             let view = observe::is_followed().then(|| step.node.fields.clone());
             act(&mut step);

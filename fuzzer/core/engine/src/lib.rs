@@ -101,8 +101,13 @@ pub trait Tactics: Send + Sync + RefUnwindSafe {
         None
     }
 
-    /// A random choice of the kind `draw`, for the [`ChoiceGenerator`]. The tails of stored schedules depend
-    /// on how it uses `rng`.
+    /// Whether [`draw`](Self::draw) gives faults that only this kind of target has.
+    fn draws_faults(&self) -> bool {
+        false
+    }
+
+    /// A random choice for the share that the [`ChoiceGenerator`] gives to draws. The tails of stored
+    /// schedules depend on how it uses `rng`.
     fn draw(&self, _weights: &FaultWeights, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         Some(draw_value(enabled, rng))
     }

@@ -3,7 +3,7 @@
 use misrule_report::{Choice as Named, Link, Sent, ServerFault as NamedFault, Span};
 use misrule_world::failpoint::{Failpoint, Then};
 use misrule_world::{
-    Argument, Capabilities, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary,
+    Argument, Capabilities, Choice, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary,
 };
 
 /// The choice with the target's names. `sent_at` is the step that sent its message, if it has one.
@@ -45,9 +45,6 @@ pub fn named(
         Choice::Clog { from, to } => Named::Clog(Link { from, to }),
         Choice::Unclog { from, to } => Named::Unclog(Link { from, to }),
         Choice::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
-        Choice::Draw { node, name: Cluster::STALL, value } if capabilities.is_of_servers => {
-            Named::Server { node, fault: server_fault(Choice::Stall { node, milliseconds: value as u16 }) }
-        }
         Choice::Draw { node, name, value } => {
             let draw = vocabulary.draws.get(usize::from(name));
             Named::Draw { node, name: or_number(draw.map(|draw| draw.name), name), value }

@@ -20,11 +20,10 @@ use crate::client::Template;
 use crate::patterns::Patterns;
 use crate::verdict::OUTAGE_PATIENCE;
 use crate::waits;
-use misrule_kernel::Disorder;
 use misrule_launch::Program;
 use misrule_workloads::Entry;
 use misrule_world::{
-    DrawName, Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary,
+    Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary,
     bits, did_you_mean, nearest,
 };
 use operations::Operations;
@@ -68,6 +67,8 @@ pub(crate) struct Config {
     pub(crate) only_prepares: bool,
     pub(crate) timeout: Duration,
     pub(crate) patience: Duration,
+    /// The most seconds by which a clock may jump.
+    pub(crate) jump_max: u32,
 }
 
 /// Bit set of the positions of the items that are meant.
@@ -153,10 +154,6 @@ impl Config {
             timers: waits::names(),
             operators: set_of(&actions, |action| !action.has_client()),
             operations,
-            draws: vec![
-                DrawName { name: "stall", below: 4_096 },
-                DrawName { name: "disorder", below: Disorder::BELOW - Disorder::CALM },
-            ],
             clients: settings.integer("clients") as u8,
             asks_once: true,
             ..Vocabulary::default()
@@ -184,6 +181,7 @@ impl Config {
             only_prepares: false,
             timeout: Duration::from_millis(settings.integer("timeout")),
             patience: Duration::from_secs(settings.integer("patience")),
+            jump_max: settings.integer("jumps") as u32,
         };
         config.check_own_workload().map(|()| config)
     }

@@ -9,7 +9,7 @@ use crate::client::Template;
 use crate::load;
 use misrule_workloads::{Entry, bank};
 use misrule_world::{
-    Argument, Exclusions, NodeFault, Operation, ServerFault, Settings, SetupError, Shape, kept,
+    Argument, Exclusions, Operation, Settings, SetupError, Shape, kept,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,9 +24,6 @@ pub(crate) enum Action {
     /// A client asks for an operation of the built-in workload.
     Workload,
     Own(OwnOperation),
-    Kill,
-    /// Shifts the time of day by the request's argument, in seconds, times this sign.
-    ShiftDate(i32),
     /// Runs the operator's command that has the operation's name.
     Operate,
     Upgrade,
@@ -43,8 +40,6 @@ impl Action {
     fn is_taken_by(&self, node: &NodeConfig, name: &str) -> bool {
         match self {
             Self::Workload | Self::Own(_) | Self::Load => node.client.is_some(),
-            Self::Kill => node.faults.contains(&NodeFault::Server(ServerFault::Kill)),
-            Self::ShiftDate(_) => node.faults.contains(&NodeFault::Server(ServerFault::ClockJump)),
             Self::Operate => node.operators.contains_key(name),
             Self::Upgrade => node.versions.len() > 1,
             Self::Command(_) => node.commands.contains_key(name),
@@ -56,7 +51,7 @@ impl Action {
 pub(super) struct Operations(pub(super) Vec<(Operation, Action)>);
 
 impl Operations {
-    /// Those of the workload, and the faults that schedules before format 6 spell as requests.
+    /// Those of the workload.
     pub(super) fn built_in(
         entry: &Entry,
         settings: &Settings,
@@ -70,13 +65,6 @@ impl Operations {
             let weight = weight * WEIGHT * u16::from(is_offered);
             all.push((Operation { name, argument, weight }, Action::Workload));
         }
-        let jumps = settings.integer("jumps") as u32;
-        let jump = |name| Operation { name, argument: Argument::Below(jumps + 1), weight: 0 };
-        all.extend([
-            (Operation { name: "kill", argument: Argument::None, weight: 0 }, Action::Kill),
-            (jump("clock-ahead"), Action::ShiftDate(1)),
-            (jump("clock-back"), Action::ShiftDate(-1)),
-        ]);
         Self(all)
     }
 

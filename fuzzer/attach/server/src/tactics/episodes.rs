@@ -372,7 +372,7 @@ impl Episodes {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let awake = enabled.awake() & !enabled.paused();
+        let awake = enabled.up & !enabled.paused();
         match action {
             Action::Ask(node) => Among::Workload.request(node, &self.tuning, enabled, rng),
             Action::AskAny(node) => {

@@ -15,7 +15,7 @@ use misrule_engine::sampler::{Sampler, Tuning, one_of};
 use misrule_engine::{Copier, Examination, Minimizer, Numbers, Participants, Tactics};
 use misrule_world::failpoint::{self, Failpoint, FunctionId, Then};
 use misrule_world::scenario::Subject;
-use misrule_world::{Choice, Cluster, Enabled, FaultWeights, NodeFault, NodeId, Rng, ServerFault, bits};
+use misrule_world::{Choice, Cluster, Enabled, FaultWeights, NodeFault, NodeId, Rng, bits};
 
 pub(crate) static TACTICS: &dyn Tactics = &ServerTactics;
 
@@ -60,7 +60,7 @@ impl Tactics for ServerTactics {
     }
 
     fn examination(&self) -> Examination {
-        Examination { timers_run_all_nodes: true, ..Examination::BY_CAPTURE }
+        Examination { timers_run_all_nodes: true, own_link_pauses: false, ..Examination::BY_CAPTURE }
     }
 
     fn weakened(&self, choices: &[Choice]) -> Option<Vec<Choice>> {
@@ -79,6 +79,10 @@ impl Tactics for ServerTactics {
 
     fn sampler(&self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) -> Option<Box<dyn Sampler>> {
         Some(Box::new(Episodes::new(tuning, enabled, rng)))
+    }
+
+    fn draws_faults(&self) -> bool {
+        true
     }
 
     fn draw(&self, weights: &FaultWeights, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
@@ -156,20 +160,5 @@ impl Tactics for ServerTactics {
 
     fn unrolled(&self, minimizer: &Minimizer<'_>) -> Option<Vec<Choice>> {
         passes::without_loads(minimizer)
-    }
-
-    /// Only schedules before format 6 have such draws and requests.
-    fn hidden_fault(&self, choice: Choice, enabled: &Enabled) -> Option<(&'static str, NodeId)> {
-        let kind = match choice {
-            Choice::Draw { name: Cluster::STALL, .. } => ServerFault::Stall,
-            Choice::Draw { name: Cluster::DISORDER, .. } => ServerFault::Disorder,
-            Choice::Request { operation, .. } => match operation.checked_sub(enabled.cluster()?.kill)? {
-                0 => ServerFault::Kill,
-                1 | 2 => ServerFault::ClockJump,
-                _ => return None,
-            },
-            _ => return None,
-        };
-        Some((kind.phrase(), choice.node()?))
     }
 }

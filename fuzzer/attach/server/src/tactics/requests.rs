@@ -42,7 +42,7 @@ impl Among {
     ) -> Option<Choice> {
         let cluster = enabled.cluster()?;
         let operations = self.operations(cluster, enabled);
-        let takers = |operation| enabled.awake() & enabled.takers_of(operation);
+        let takers = |operation| enabled.up & enabled.takers_of(operation);
         let nodes = bits(operations).fold(0, |nodes, operation| nodes | takers(operation));
         // A request to a paused server would mostly time out.
         let node = preferred

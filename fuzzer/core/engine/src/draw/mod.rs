@@ -77,7 +77,7 @@ impl ChoiceGenerator {
         self.operations.reset(enabled, rng);
         let possible = |kind: &ChoiceKind| match kind {
             ChoiceKind::Request => self.operations.any(),
-            ChoiceKind::Draw => !enabled.draws.is_empty(),
+            ChoiceKind::Draw => !enabled.draws.is_empty() || tactics_of(enabled).draws_faults(),
             ChoiceKind::Cut | ChoiceKind::Clog => enabled.nodes > 1,
             // A recovery ends the execution, and the campaign decides when that happens.
             ChoiceKind::Recover => false,

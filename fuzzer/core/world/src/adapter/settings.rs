@@ -1,6 +1,5 @@
 //! Settings of targets: typed, with ranges and defaults.
 
-use crate::schedule::contract::renamed;
 use crate::schedule::vocabulary::{did_you_mean, nearest};
 use crate::support::spelling;
 use std::collections::BTreeMap;
@@ -8,11 +7,6 @@ use std::fmt;
 
 /// The value of a setting that takes several words and has none.
 const NONE: &str = "none";
-
-/// The setting that numbers the rules by which a tokio service is simulated. Every schedule states it, even
-/// at its default. A schedule without it replays with 1, which keeps flat directories, unbounded buffers and
-/// tokio's task order, because stored schedules must give the same trace.
-pub const TOKIO_RULES: &str = "tokio-rules";
 
 /// One setting of a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,13 +95,11 @@ impl Setting {
         }
     }
 
-    /// The setting that `name` spells, in any case or by its earlier name. A text setting needs its exact
-    /// name: it may hold a command, which callers look up by that name to ask before they run it.
+    /// The setting that `name` spells, in any case. A text setting needs its exact name: it may hold a
+    /// command, which callers look up by that name to ask before they run it.
     #[doc(hidden)]
     pub fn find<'a>(known: &'a [Self], name: &str) -> Option<&'a Self> {
-        let find = |name: &str| spelling::position(name, known.iter().map(|setting| setting.name));
-        let by_earlier_name = || find(renamed::setting(&spelling::plain(name))?);
-        let setting = &known[find(name).or_else(by_earlier_name)?];
+        let setting = &known[spelling::position(name, known.iter().map(|setting| setting.name))?];
         (setting.kind != SettingKind::Text || setting.name == name).then_some(setting)
     }
 
@@ -271,7 +263,6 @@ mod tests {
         ];
         for (typed, clean) in [
             (("CLIENTS ", " 3 # why"), ("clients", "3")),
-            (("sessions", "3"), ("clients", "3")),
             (("Pre-Vote", "ON"), ("pre-vote", "on")),
             (("without", "A-B + c"), ("without", "a-b+c")),
             (("without", "None"), ("without", "none")),
@@ -281,12 +272,5 @@ mod tests {
         }
         assert_eq!(resolve(&known, "clients", "1 2"), None);
         assert_eq!(resolve(&known, "NODE", "./node"), None);
-    }
-
-    #[test]
-    fn a_target_may_use_an_earlier_name_for_its_own_setting() {
-        let known = ["clients", "sessions"].map(|name| Setting::integer(name, 0, 9, 2, ""));
-        let settings = resolve(&known, "sessions", "5").unwrap();
-        assert_eq!((settings.integer("clients"), settings.integer("sessions")), (2, 5));
     }
 }

@@ -12,6 +12,7 @@ pub(crate) mod early_run;
 mod layout;
 mod names;
 mod positions;
+mod server_faults;
 mod stored;
 
 pub use convert::Origin;

@@ -3,7 +3,7 @@
 //! Each line keeps its number, so that errors point into the user's file. A line that has lost its meaning
 //! becomes a comment, such as `# format 6: trace 5bd1e9955bd1e995`.
 
-use super::names;
+use super::{names, server_faults};
 use misrule_world::text::{Body, FORMAT, ParseError, parse_header, utf8};
 use misrule_world::{Header, Target};
 
@@ -45,11 +45,16 @@ impl Stored {
                 let (written, value) = &self.header.settings[at];
                 return match names::setting(target, written) {
                     Some(name) => (name != written).then(|| format!("set {name}={value}")),
-                    None => Some(comment(self.format, content(line))),
+                    None => Some(comment(self.format, line.trim())),
                 };
             }
+            if is_earlier
+&& target.is_of_servers()
+&& let Some(today) = server_faults::respelled(line) {
+return Some(today);
+}
             let is_void = is_earlier && (begins_with(line, "trace") || begins_with(line, "# digests/"));
-            is_void.then(|| comment(self.format, content(line).trim_start_matches("# ")))
+            is_void.then(|| comment(self.format, line.trim().trim_start_matches("# ")))
         });
         let (header, _) = parse_header(&text)?;
         // `migrate` runs no programs, so it leaves a schedule without a hash of this machine.
@@ -99,17 +104,12 @@ pub(super) fn comment(format: u64, line: &str) -> String {
 
 /// The line of an earlier format that a comment keeps, if it is such a comment.
 pub fn replaced_line(comment: &str) -> Option<&str> {
-    let (format, line) = content(comment).strip_prefix("# format ")?.split_once(": ")?;
+    let (format, line) = comment.trim().strip_prefix("# format ")?.split_once(": ")?;
     format.parse::<u64>().is_ok().then_some(line)
 }
 
-/// A line without what pasting may have put in front of it, such as indentation or the `>` of a quotation.
-fn content(line: &str) -> &str {
-    line.trim_start_matches(|sign: char| !sign.is_ascii_alphanumeric() && sign != '#').trim_end()
-}
-
 fn begins_with(line: &str, keyword: &str) -> bool {
-    content(line).get(..keyword.len()).is_some_and(|start| start.eq_ignore_ascii_case(keyword))
+    line.trim().get(..keyword.len()).is_some_and(|start| start.eq_ignore_ascii_case(keyword))
 }
 
 /// The text with the lines that `replace` returns. It gets each line's number, counted from 1.

@@ -59,10 +59,6 @@ impl Bands {
             Choice::Clog(link) => _ = self.open(Kind::Clog(link), text, now),
             Choice::Unclog(link) => self.close(now, |kind| kind == Kind::Clog(link)),
             Choice::Server { node, ref fault } => self.server_fault(node, fault, text, now),
-            // This is the earlier spelling of a disorder.
-            Choice::Draw { node, .. } => {
-                self.open(Kind::Disorder(node), format!("The threads of n{} race", node + 1), now);
-            }
             Choice::Recover { ref core } => {
                 let is_healed = |link: Link| core.contains(&link.from) && core.contains(&link.to);
                 self.close(now, |kind| matches!(kind, Kind::Cut(link) | Kind::Clog(link) if is_healed(link)));

@@ -1,7 +1,6 @@
 //! Contracts: the guarantees that the environment gives a target.
 
 mod clock;
-pub mod renamed;
 pub(crate) mod servers;
 pub(crate) mod storage;
 
@@ -191,7 +190,7 @@ impl Contract {
     /// A word is unknown, a value is out of range, or words contradict each other.
     pub fn overridden(mut self, text: &str) -> Result<Self, ContractError> {
         let mut named: Vec<(&str, &str)> = Vec::new();
-        let words: Vec<String> = text.split(',').map(Self::word).collect();
+        let words: Vec<String> = text.split(',').map(plain).collect();
         for part in words.iter().map(String::as_str).filter(|part| !part.is_empty()) {
             self.put(part).ok_or_else(|| ContractError::Unknown { word: part.to_owned() })?;
             let subject = subject(part);
@@ -215,19 +214,13 @@ impl Contract {
     /// if `posix-min,block=64` is overridden by `fsyncgate`.
     pub fn reset_by(&self, text: &str) -> Vec<String> {
         let Ok(after) = self.overridden(text).map(|after| after.disk.to_string()) else { return Vec::new() };
-        let named: Vec<String> = text.split(',').map(Self::word).collect();
+        let named: Vec<String> = text.split(',').map(plain).collect();
         let is_named = |word: &str| named.iter().any(|named| subject(named) == subject(word));
         let is_kept = |word: &str| after.split(',').any(|kept| subject(kept) == subject(word));
         let has_preset = named.iter().any(|word| subject(word) == THE_DISK);
         let before = self.disk.to_string();
         let reset = before.split(',').filter(|word| has_preset && !is_named(word) && !is_kept(word));
         reset.map(str::to_owned).collect()
-    }
-
-    /// A word as it was typed, in the form that [`put`](Self::put) takes.
-    pub(crate) fn word(typed: &str) -> String {
-        let word = plain(typed);
-        renamed::contract_word(&word).unwrap_or(word)
     }
 
     /// Applies one word. `None` if it is unknown.

@@ -229,7 +229,7 @@ impl<'a> Reader<'a> {
     fn contract(&mut self, whole: Word<'_>) -> Result<String, ParseError> {
         let mut words = Vec::new();
         for part in whole.parts() {
-            let word = Contract::word(part.text);
+            let word = plain(part.text);
             if word.is_empty() || Contract::default().put(&word).is_none() {
                 let known = Contract::words().map(|(word, _)| word);
                 return Err(part.error("a contract word").near(part.text, known));

@@ -4,7 +4,6 @@ use super::{Environment, Next};
 use crate::schedule::choice::Choice;
 use crate::schedule::choice::failpoint::Functions;
 use crate::schedule::choice::server_fault::{Impact, ServerFault};
-use crate::schedule::vocabulary::Argument;
 use crate::state::enabled::Enabled;
 use misrule_models::NodeId;
 
@@ -18,11 +17,7 @@ impl Enabled {
 
     /// The most seconds by which a server's clock may jump.
     pub fn clock_jump_max(&self) -> u32 {
-        // The operation after `kill` is the earlier spelling of a jump, and takes the same distances.
-        match self.cluster().and_then(|cluster| self.operations.get(usize::from(cluster.kill) + 1)) {
-            Some((_, Argument::Below(bound))) => bound - 1,
-            _ => 0,
-        }
+        self.cluster().map_or(0, |cluster| cluster.jump_max)
     }
 
     /// The functions of servers.

@@ -271,13 +271,6 @@ impl Enabled {
         self.timing()?.inexact
     }
 
-    /// Bit set of the servers that are up and not paused. A clog of a node's link to itself pauses it.
-    #[doc(hidden)]
-    pub fn awake(&self) -> u64 {
-        (0..self.nodes).map(|node| u64::from(!self.links.get(node, node).clog.on) << node).sum::<u64>()
-            & self.up
-    }
-
     /// Set if the nodes are servers. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub fn cluster(&self) -> Option<&Cluster> {

@@ -4,7 +4,6 @@ pub(crate) mod roles;
 
 use crate::schedule::choice::Choice;
 use crate::schedule::choice::failpoint::KnownFunctions;
-use crate::schedule::choice::server_fault::ServerFault;
 use crate::support::rng::mix;
 use misrule_models::NodeId;
 use roles::{Exclusions, NodeFault};
@@ -42,13 +41,10 @@ pub struct Cluster {
     pub work: u64,
     /// The node with the most outgoing traffic of late. That is usually the leader.
     pub busiest: NodeId,
-    /// The operation that kills a node's processes.
-    pub kill: u8,
+    /// The most seconds by which a clock may jump.
+    pub jump_max: u32,
     /// The operation that only reads.
     pub read: Option<u8>,
-    /// Whether the tail of a schedule spells faults as the draws [`STALL`](Self::STALL) and
-    /// [`DISORDER`](Self::DISORDER), as it does if the setting `rules` is 3.
-    pub has_v3_rules: bool,
     /// Whether servers in Go have two processors in this execution.
     pub is_parallel: bool,
     /// The operation that starts a steady load.
@@ -67,18 +63,6 @@ impl Cluster {
     pub const REPLIES: u8 = 0;
     /// The timer `1s`.
     pub const SECOND: u8 = 4;
-    /// The draw that stalls a node's syncs. Its value is the duration in milliseconds.
-    pub const STALL: u8 = 0;
-    /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's
-    /// step ends.
-    pub const DISORDER: u8 = 1;
-
-    /// Whether the tail of a schedule spells faults as draws. For misrule's other crates; it may change in
-    /// any release.
-    #[doc(hidden)]
-    pub fn spells_faults_as_draws(&self) -> bool {
-        self.has_v3_rules
-    }
 
     /// Whether links are slow under this seed. A client needs several milliseconds to connect and read, and
     /// sees a replica lag only if the nodes are further apart than that.
@@ -96,17 +80,12 @@ impl Cluster {
     pub(crate) fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {
         // A schedule may name any node.
         let bit = |node: NodeId| 1_u64.unbounded_shl(node.into());
-        let of_server = |kind, node| (NodeFault::Server(kind), bit(node));
         let (fault, nodes) = match choice {
-            _ if let Some(kind) = choice.server_fault() => of_server(kind, choice.about().0),
+            _ if let Some(kind) = choice.server_fault() => (NodeFault::Server(kind), bit(choice.about().0)),
             Choice::Request { node, operation, .. } => {
                 let is_excluded = self.exclusions.of_operation(operation) & bit(node) != 0;
                 return is_excluded.then_some("the node does not take this operation now");
             }
-            // These three are the spellings of formats before 6.
-            Choice::Draw { node, name: Self::STALL, .. } => of_server(ServerFault::Stall, node),
-            Choice::Draw { node, name: Self::DISORDER, .. } => of_server(ServerFault::Disorder, node),
-            Choice::Clog { from, to } if from == to => of_server(ServerFault::Pause, from),
             Choice::Cut { from, to } | Choice::Clog { from, to } => {
                 (NodeFault::Partition, bit(from) | bit(to))
             }

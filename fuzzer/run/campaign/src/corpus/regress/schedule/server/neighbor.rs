@@ -217,7 +217,7 @@ impl Chooser for Neighbor {
             let choice = match self.actions.pop_front()? {
                 Action::Wait(Cluster::REPLIES) if enabled.clients_waiting == 0 => continue,
                 Action::Wait(timer) => wait(timer),
-                Action::Read(read) if (enabled.awake() & !enabled.paused()) >> read.about().0 & 1 == 0 => {
+                Action::Read(read) if (enabled.up & !enabled.paused()) >> read.about().0 & 1 == 0 => {
                     continue;
                 }
                 Action::Read(read) => read,

@@ -146,8 +146,6 @@ impl Watcher for Counter<'_> {
             Choice::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => {
                 self.has_had_fault = false;
             }
-            // Schedules before format 6 spell two faults as draws.
-            Choice::Draw { .. } => self.has_had_fault = true,
             _ => self.has_had_fault |= report.choice.role().is_of_fault(),
         }
         self.count(run);
