@@ -302,7 +302,6 @@ impl State {
 }
 
 impl Kernel for Machine {
-    #[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "nobody calls it there"))]
     fn call(&self, call: Call<'_>) -> Result<usize, Error> {
         let _unpreempted = Unpreempted::begin();
         if !matches!(call, Call::Thread(_)) {

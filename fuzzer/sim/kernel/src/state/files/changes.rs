@@ -58,6 +58,7 @@ impl State {
     }
 
     /// A program has closed its last descriptor of an open file. `O_PATH` causes no event.
+    #[cfg_attr(not(target_os = "linux"), expect(dead_code, reason = "only Linux has descriptors"))]
     pub(crate) fn report_close(&mut self, id: FileId) {
         match self.mode(id).map(|mode| (mode.reads, mode.writes)) {
             Ok((_, true)) => self.report(id, IN_CLOSE_WRITE),

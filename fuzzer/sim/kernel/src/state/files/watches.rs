@@ -68,6 +68,7 @@ pub(crate) struct Watcher {
 }
 
 impl Watcher {
+    #[cfg(target_os = "linux")]
     pub(crate) fn has_events(&self) -> bool {
         !self.events.is_empty()
     }
@@ -184,6 +185,7 @@ impl State {
         Ok(())
     }
 
+    #[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "only Linux has descriptors"))]
     fn tell_each(&mut self, mut tell: impl FnMut(&mut Watcher) -> bool) {
         for (first, watcher) in &mut self.files.watchers {
             if tell(watcher) {
