@@ -185,7 +185,7 @@ fn a_synchronous_write_syncs_what_linux_syncs() {
 #[test]
 #[ignore = "slow"]
 fn an_error_that_may_hide_a_failure_has_a_schedule() {
-    let store = after(Store::moody(""), "if again: ctypes.CDLL(None).syscall(425); os._exit(1)");
+    let store = after(Store::moody(""), "if again: ctypes.CDLL(None).syscall(300); os._exit(1)");
     let output = store.fuzz("--executions 20 --workers 0 --out run");
     assert!(text(&output.stderr).contains("run/inconclusive.schedule"), "{output:?}");
     let replay = store.folder.run("replay run/inconclusive.schedule");

@@ -106,7 +106,7 @@ print('made')";
 #[test]
 #[ignore = "slow"]
 fn a_disk_error_excuses_only_the_exit_that_follows_it() {
-    let steps = format!("disk 1 no-space; {PUT}; timer 1 3s; request 1 put k0=13 client=1");
+    let steps = format!("disk 1 no-space; {PUT}; timer 1 3s; request 1 put k0=13 client=1; timer 1 1s");
     assert_eq!(Store::new("syncs").verdict(&steps), "node-runs");
 }
 

@@ -293,18 +293,18 @@ fn a_kill_from_outside_is_an_error_of_the_machine() {
 #[test]
 #[ignore = "slow"]
 fn a_lacking_call_excuses_a_failure_unless_the_server_is_known_to_do_without() {
-    let tries = "ctypes.CDLL(None).syscall(425, 1, 0)";
+    let tries = "ctypes.CDLL(None).syscall(300, 1, 0)";
     let complains = "if again: raise OSError(os.strerror(38))";
     for (server, may_lack, code) in [
         (tries.to_owned(), "none", 1),
         (format!("{tries}\n{complains}"), "none", 65),
         (format!("if again: {tries}"), "none", 65),
-        (format!("if again: {tries}"), "io_uring_setup", 1),
+        (format!("if again: {tries}"), "fanotify_init", 1),
         (format!("if again: {tries}; signal.pause()"), "none", 65),
     ] {
         let store = after(Store::new("").with("may-lack", &may_lack).with("patience", &1), &server);
         let output = store.on_steps("replay --json", &format!("{PUT}; timer 1 1s; crash 1; recover 1"));
-        let is_named = text(&output.stderr).contains("tried io_uring_setup");
+        let is_named = text(&output.stderr).contains("tried fanotify_init");
         assert_eq!((output.status.code(), is_named), (Some(code), code == 65), "{server}: {output:?}");
     }
 }
@@ -312,9 +312,9 @@ fn a_lacking_call_excuses_a_failure_unless_the_server_is_known_to_do_without() {
 #[test]
 #[ignore = "slow"]
 fn a_lacking_call_of_an_operator_excuses_the_server_too() {
-    let operator = "import ctypes\nif ctypes.CDLL(None).syscall(425, 1, 0): open('0', 'w').close()";
+    let operator = "import ctypes\nif ctypes.CDLL(None).syscall(300, 1, 0): open('0', 'w').close()";
     let steps = format!("{PUT}; timer 1 replies; {RUN}; recover 1");
-    Store::moody("").running(operator).expect(&steps, 65, &["tried io_uring_setup"]);
+    Store::moody("").running(operator).expect(&steps, 65, &["tried fanotify_init"]);
 }
 
 #[test]
@@ -341,9 +341,9 @@ os.write(log, b'CORRUPT\\n')";
 #[test]
 #[ignore = "slow"]
 fn a_lacking_call_excuses_a_violated_specification() {
-    let server = "if again: time.sleep(0.5); ctypes.CDLL(None).syscall(425, 1, 0); print('lost')";
+    let server = "if again: time.sleep(0.5); ctypes.CDLL(None).syscall(300, 1, 0); print('lost')";
     for (may_lack, action, code) in
-        [("none", "FALSE", 65), ("none", "x' = 1", 65), ("io_uring_setup", "x' = 1", 1)]
+        [("none", "FALSE", 65), ("none", "x' = 1", 65), ("fanotify_init", "x' = 1", 1)]
     {
         let store = Store::new("").with("may-lack", &may_lack).with("events", &json!({ "Lose": "^lost" }));
         let module = format!(
@@ -353,7 +353,7 @@ fn a_lacking_call_excuses_a_violated_specification() {
         fs::write(store.folder.path().join("S.tla"), module).unwrap();
         fs::write(store.folder.path().join("S.cfg"), "INIT Init\nNEXT Next\nINVARIANT Kept\n").unwrap();
         let output = after(store, server).on_steps("replay --spec S.tla", "request 1 kill; timer 1 1s");
-        let is_named = text(&output.stderr).contains("tried io_uring_setup");
+        let is_named = text(&output.stderr).contains("tried fanotify_init");
         assert_eq!((output.status.code(), is_named), (Some(code), code == 65), "{action}: {output:?}");
     }
 }
