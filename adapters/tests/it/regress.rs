@@ -121,7 +121,7 @@ fn the_workflow_of_a_new_project_works() {
     let program = env!("CARGO_BIN_EXE_misrule");
     let shim = format!(
         "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\n\
-         exec {program} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 5h/--steps 500/')\n"
+         exec {program} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 30m/--steps 500/')\n"
     );
     std::fs::write(&cargo, shim).unwrap();
     std::fs::set_permissions(&cargo, std::fs::Permissions::from_mode(0o755)).unwrap();

@@ -15,11 +15,11 @@ fn the_level_selects_lines_and_changes_no_result() {
     for (output, wanted) in [(&error, 0), (&info, 3), (&debug, 5)] {
         let log = text(&output.stderr);
         let lines = [
-            " INFO misrule_campaign::pool::processes: started a worker worker=0 process=",
+            " INFO misrule_campaign::workers::processes: started a worker worker=0 process=",
             " INFO generation{number=1}: ",
             " INFO minimizing{property=",
             "DEBUG generation{number=1}:task{shard=0 worker=",
-            "DEBUG misrule_campaign::store: keeps a value group=\"",
+            "DEBUG misrule_campaign::checkpoints: keeps a value group=\"",
         ];
         for (at, line) in lines.iter().enumerate() {
             assert_eq!(log.contains(line), at < wanted, "{line}\n{log}");

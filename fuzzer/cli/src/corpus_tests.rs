@@ -1,10 +1,10 @@
 //! A test for each schedule of a user's corpus, run by `cargo test` and `cargo nextest`.
 
-use crate::commands::fuzz::WorkerFlags;
 use crate::exit::{Error, OK};
 use crate::session::Session;
 use crate::{Target, in_session};
 use clap::{Args, Parser};
+use misrule_campaign::Limits;
 use misrule_campaign::corpus::regress::{Replaces, Tested, replay_all, schedules_below};
 use misrule_files::listing::any_below;
 use misrule_report::terminal::clean;
@@ -33,7 +33,7 @@ struct Arguments {
     #[arg(long)]
     ignored: bool,
     #[command(flatten)]
-    workers: WorkerFlags,
+    workers: Limits,
     /// Record that schedules pass now: their bugs are fixed, and they become guards
     #[arg(long)]
     update: bool,
@@ -112,7 +112,7 @@ fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Resul
     }
     writeln!(session.out, "\nrunning {} tests", files.len())?;
     let tests = crate::server_tests::tests_of(session, &files, None, Replaces::Nothing)?;
-    let tested = replay_all(session, &tests, arguments.workers.limits(), arguments.update, None)?;
+    let tested = replay_all(session, &tests, arguments.workers, arguments.update, None)?;
     let (passed, failed): (Vec<&Tested>, Vec<&Tested>) =
         tested.iter().partition(|tested| tested.outcome.word_and_code().1 == OK);
     for tested in &tested {

@@ -36,7 +36,7 @@ pub use misrule_test::*;
 use clap::error::ErrorKind;
 use config::Expanded;
 use exit::Error;
-use misrule_campaign::{Named, minimizing, pool};
+use misrule_campaign::{Named, minimizing, workers};
 use misrule_files::{failures, folder, named, resolve, schedules, shown};
 use misrule_host::{build, clock, interrupt, numbers, project, session, startup};
 use serde_json::json;
@@ -55,7 +55,7 @@ use std::process::ExitCode;
 )]
 pub fn main(targets: Vec<Target>) -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    in_session(&targets, |session| match misrule_campaign::log::check() {
+    in_session(&targets, |session| match misrule_campaign::watch::log::check() {
         Ok(()) => run(session, &arguments),
         Err(error) => {
             let _ = writeln!(session.err, "error: {error}");
@@ -83,13 +83,13 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
         name,
     };
     let work = |session: &mut Session<'_>| {
-        pool::serve(session).unwrap_or_else(|error| {
+        workers::serve(session).unwrap_or_else(|error| {
             let _ = writeln!(session.err, "{error}");
             error.code()
         })
     };
     project::inherit_scripts();
-    let is_worker = pool::is_worker();
+    let is_worker = workers::is_worker();
     let code =
         catch_unwind(AssertUnwindSafe(|| if is_worker { work(&mut session) } else { command(&mut session) }));
     ExitCode::from(code.unwrap_or_else(|payload| {

@@ -2,7 +2,7 @@
 
 use crate::exit::Error;
 use crate::session::Session;
-use misrule_campaign::regress::{Replaces, ServerTest, Test};
+use misrule_campaign::corpus::regress::{Replaces, ServerTest, Test};
 use misrule_files::commands;
 use misrule_files::described::Described;
 use misrule_files::listing::schedules_in;

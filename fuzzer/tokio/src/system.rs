@@ -16,7 +16,7 @@ use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, State};
 use misrule_protocols::Labels;
 use misrule_world::{
-    BootError, Context, DrawName, ServiceCounts, Hosts, Input, NodeId, Recovery, Settings, Setup, Vocabulary,
+    BootError, Context, DrawName, Hosts, Input, NodeId, Recovery, ServiceCounts, Settings, Setup, Vocabulary,
     caught_panic, first_caught_panic, has_caught_panic, log,
 };
 use std::any::Any;

@@ -10,8 +10,8 @@ use misrule_workloads::{Entry, ExecutionCounter};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::machine::own_code;
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally,
-    Violation, bits, cancel,
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation,
+    bits, cancel,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -16,8 +16,7 @@ use crate::waits::{TEN_SECONDS, THREE_SECONDS};
 use misrule_engine::MAY_LAG;
 use misrule_engine::haste::{is_expected, may_hurry, note_withdrawn};
 use misrule_world::{
-    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits, cancel,
-    unsupported,
+    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits, cancel, unsupported,
 };
 use std::collections::VecDeque;
 use std::fmt::Write;

@@ -128,10 +128,10 @@ fn read<'a>(
         Some(violation) => {
             format!("fails in step {last}: {}: {}", violation.property, shown::headline(violation))
         }
-        None if checked.code == UNKNOWN => format!("has no verdict after {last} steps"),
+        None if checked.verdict().code() == UNKNOWN => format!("has no verdict after {last} steps"),
         None => format!("passes, {last} steps"),
     };
-    Ok(Side { path: loaded.path, target: Some(loaded.target), steps, end, verdict: checked.verdict })
+    Ok(Side { path: loaded.path, target: Some(loaded.target), steps, end, verdict: checked.verdict().word() })
 }
 
 /// A line of a `trace.jsonl`.

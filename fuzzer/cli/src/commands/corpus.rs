@@ -1,12 +1,12 @@
 //! `corpus`: measures and minimizes a coverage corpus.
 
-use super::fuzz::WorkerFlags;
 use super::write_json;
 use crate::clock::Stopwatch;
 use crate::exit::{Error, INPUT, INTERRUPTED, OK, UNWRITTEN};
 use crate::interrupt;
 use crate::session::Session;
 use clap::{Args, Subcommand};
+use misrule_campaign::Limits;
 use misrule_campaign::corpus::coverage::directory::{
     self, CorpusCoverage, GroupCoverage, LostPoint, Minimized, Size,
 };
@@ -64,7 +64,7 @@ struct Flags {
     #[arg(long, value_name = "NAMES")]
     lens: Option<String>,
     #[command(flatten)]
-    workers: WorkerFlags,
+    workers: Limits,
     /// Print one JSON object
     ///
     /// `groups` has the `points`, `recorded` and `lost` of each lens, per target, settings and contract.
@@ -76,7 +76,7 @@ struct Flags {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let (Command::Coverage(flags) | Command::Minimize { flags, .. }) = &arguments.command;
     let watch = Stopwatch::start();
-    let limits = flags.workers.limits();
+    let limits = flags.workers;
     let minimizes = matches!(arguments.command, Command::Minimize { .. });
     let _lock = minimizes.then(|| directory::lock(session, &flags.directory)).transpose()?;
     let coverage = CorpusCoverage::of(session, &flags.directory, flags.lens.as_deref(), limits)?;

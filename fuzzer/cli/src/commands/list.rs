@@ -314,5 +314,5 @@ fn as_json(target: &Target, scenarios: &[String]) -> Value {
 
 /// What `--vary all` stands for.
 fn varied(target: &Target) -> Vec<String> {
-    misrule_campaign::vary::all_of(target).iter().map(ToString::to_string).collect()
+    misrule_campaign::options::vary::all_of(target).iter().map(ToString::to_string).collect()
 }

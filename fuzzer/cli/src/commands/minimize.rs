@@ -8,8 +8,8 @@ use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::{folder, interrupt, numbers, shown};
 use clap::Args;
-use misrule_campaign::fatal;
-use misrule_campaign::watchdog::Watchdog;
+use misrule_campaign::workers::fatal;
+use misrule_campaign::workers::watchdog::Watchdog;
 use misrule_engine::{
     Attempts, Budget, Capture, Failure, Fingerprint, Opened, Replay, Shrunk, replay_recorded,
 };

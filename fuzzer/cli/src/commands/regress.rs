@@ -1,6 +1,5 @@
 //! `regress`: replays the corpus and says what no longer behaves as recorded.
 
-use super::fuzz::WorkerFlags;
 use super::{SpecFlags, write_json};
 use crate::clock::{Stopwatch, today};
 use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
@@ -49,7 +48,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
     #[command(flatten)]
-    workers: WorkerFlags,
+    workers: Limits,
     /// For each schedule that no longer fits, search for a similar one with the same result on this build,
     /// and show the difference
     #[arg(long, conflicts_with = "spec")]
@@ -100,7 +99,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let files = tests_of(session, &files, arguments.neighbors, replaces)?;
     let spec = arguments.spec.read(session)?;
     let watch = Stopwatch::start();
-    let limits = arguments.workers.limits();
+    let limits = arguments.workers;
     // A worker makes the guard of a server, since it has just run the neighbors.
     let update = arguments.update || (fixed.is_some() && files.iter().any(|test| test.server.is_some()));
     let mut tested = replay_all(session, &files, limits, update && !arguments.repair, spec.as_ref())?;

@@ -67,7 +67,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             "target": loaded.target.name,
             "steps": replay.steps(),
             "shown": count,
-            "verdict": checked.verdict,
+            "verdict": checked.verdict(),
             "violation": violation.map(|it| json!({
                 "step": last,
                 "property": it.property,
@@ -96,7 +96,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         word(&loaded.path),
         word(loaded.target.name),
         replay.steps(),
-        checked.verdict
+        checked.verdict()
     )?;
     Ok(OK)
 }

@@ -113,15 +113,14 @@ fn a_campaign_replays_its_own_schedule_even_if_the_minimizer_added_a_fault() {
 }
 
 #[test]
-fn a_strict_campaign_fails_if_a_saved_schedule_guards_nothing() {
+fn a_saved_schedule_that_has_drifted_is_no_pass() {
     let sandbox = Sandbox::new();
     let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
     let drifted = schedule.replace("contract", "set safe=on\ncontract").replace("Low 1", "Low 99");
     sandbox.write("saved/toy/a.schedule", &drifted);
-    let safe = || campaign(&sandbox).set("safe", "on").steps_max(50);
-    let result = safe().run();
-    assert!(result.is_ok() && result.warnings()[0].contains("drift"), "{result}");
-    assert!(!safe().strict().run().is_ok());
+    let result = campaign(&sandbox).set("safe", "on").steps_max(50).run();
+    assert!(result.executions() == 50 && result.warnings()[0].contains("drift"), "{result}");
+    assert!(complaint(&result).contains("a saved schedule has drifted"));
 }
 
 #[test]

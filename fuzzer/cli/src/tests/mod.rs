@@ -24,6 +24,7 @@ mod json;
 #[cfg(feature = "lab")]
 mod lens;
 mod library;
+mod migrate;
 mod model;
 mod names;
 mod new;
@@ -36,7 +37,6 @@ mod replay;
 #[cfg(feature = "lab")]
 mod report;
 mod resolve;
-mod rules;
 mod scenarios;
 mod shown;
 mod sizes;

@@ -96,7 +96,7 @@ fn a_failure_explains_itself() {
     let path = sandbox.found();
     let ran = sandbox.run(&format!("replay {path}"));
     assert!(ran.out.starts_with("FAILED  count-bounded: a node counts 5, more than 4"), "{}", ran.out);
-    assert!(ran.out.contains("\nwith       no fault\n"), "{}", ran.out);
+    assert!(ran.out.contains("\nneeds      no fault\n"), "{}", ran.out);
     let object = sandbox.run(&format!("replay {path} --json")).json();
     let last = object["steps"].as_u64();
     let steps = object["explanation"]["steps"].as_array().unwrap();

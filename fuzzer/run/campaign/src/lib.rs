@@ -4,64 +4,45 @@
 //!
 //! [`run`] runs one campaign. It has two callers: the command `fuzz`, and [`Campaign`] in a test.
 //!
-//! Modules import only those in rows further down, or to their right:
+//! A module imports only those further down:
 //!
-//! | layer | modules |
+//! | module | job |
 //! | --- | --- |
-//! | a campaign in a test | `builder`, `result` |
-//! | what commands call | `run`, [`preview`], [`minimizing`] |
-//! | the campaign loop | `supervisor`, `store`, `concerns`, [`steady`], [`problems`],
-//! [`followed`] |
-//! | worker processes | [`pool`] |
-//! | known bugs and stored schedules | [`bugs`], [`corpus`], `programs` |
-//! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
-//! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`], [`log`] |
-//!
-//! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any
-//! release.
+//! | `in_test` | [`Campaign`] and its result |
+//! | `run`, [`minimizing`] | one campaign from its options to its verdict; minimizing in this process |
+//! | `supervisor` | the loop that hands out tasks, and takes their results |
+//! | `checkpoints` | the stored results from which a campaign resumes, on disk or at Redis |
+//! | [`workers`] | the processes that run the target |
+//! | [`summary`] | what a campaign has exercised, and its warnings |
+//! | [`steady`] | the execution without faults that `maelstrom test` begins with |
+//! | [`bugs`] | known bugs, and the base build |
+//! | [`corpus`] | regression and coverage corpora |
+//! | [`plan`] | the options, resolved for a target |
+//! | [`goals`] | goals, scenarios and counterexamples |
+//! | [`options`], `verdict` | the flags of `fuzz`, and its outcomes |
+//! | [`watch`] | what people see meanwhile: the status, pages, metrics and the log |
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
 pub mod bugs;
-mod builder;
-mod concerns;
+mod checkpoints;
 pub mod corpus;
-pub mod exchange;
-mod failure_names;
-pub mod fatal;
-pub mod faults;
-pub mod followed;
 pub mod goals;
-pub mod http;
-mod inconclusive;
-pub mod lenses;
-pub mod log;
+mod in_test;
 pub mod minimizing;
-mod options;
-mod plan;
-pub mod pool;
-pub mod preview;
-pub mod problems;
-mod programs;
-mod result;
+pub mod options;
+pub mod plan;
 mod run;
-pub mod server_problems;
 pub mod steady;
-mod store;
+pub mod summary;
 mod supervisor;
-mod until;
-pub mod vary;
 mod verdict;
 pub mod watch;
-pub mod watchdog;
+pub mod workers;
 
-// Delete these two once `builder` and the command line name the modules themselves.
-pub use corpus::regress;
-use result as regressions;
-
-pub use builder::Campaign;
+pub use checkpoints::supervisors;
+pub use in_test::Campaign;
+pub use in_test::{CampaignFailure, CampaignResult};
 pub use options::{Audience, CAMPAIGN, Limits, Named, Options, Start};
 pub use plan::Plan;
-pub use result::{CampaignFailure, CampaignResult};
 pub use run::{Finished, pull, run, run_after_steady};
-pub use store::supervisors;
 pub use verdict::Verdict;

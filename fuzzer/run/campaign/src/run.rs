@@ -2,22 +2,22 @@
 
 use crate::bugs::base::{self, Base};
 use crate::bugs::{mistakes, standing};
-use crate::concerns::{self, Evidence};
+use crate::checkpoints::{self, Store};
 use crate::corpus::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::corpus::{self, Corpus};
-use crate::followed::Followed;
 use crate::goals::{self, Reach, Unreached, Witness};
-use crate::inconclusive;
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
-use crate::pool::{CampaignConfig, Pool};
 use crate::steady::{SteadyExecution, SteadyOptions};
-use crate::store::{self, Store};
+use crate::summary::concerns::{self, Evidence};
+use crate::summary::followed::Followed;
+use crate::summary::inconclusive;
+use crate::summary::until;
 use crate::supervisor::{Ended, Known, Supervisor, View};
-use crate::until;
 use crate::verdict::{Verdict, new_failures};
 use crate::watch::{Pages, Server, write_report};
-use crate::watchdog::Watchdog;
+use crate::workers::watchdog::Watchdog;
+use crate::workers::{CampaignConfig, Pool};
 use misrule_files::counterexample::Counterexample;
 use misrule_files::failures::Saved;
 use misrule_files::folder::{self, FAILURES, Folder, write};
@@ -159,7 +159,7 @@ fn counterexample_on_server(session: &Session<'_>, asked: &Options) -> Option<Co
     if matches!(asked.start, Start::Resume(_)) || session.at(std::path::Path::new(path)).exists() {
         return None;
     }
-    let (_, theirs) = store::options_at(url).ok()?;
+    let (_, theirs) = checkpoints::options_at(url).ok()?;
     theirs.follow_text.filter(|_| theirs.follow == asked.follow)
 }
 
@@ -170,7 +170,7 @@ fn spec_on_server(session: &Session<'_>, asked: &Options) -> Option<Spec> {
     if matches!(asked.start, Start::Resume(_)) || !asked.spec.is_missing(session) {
         return None;
     }
-    let (_, theirs) = store::options_at(url).ok()?;
+    let (_, theirs) = checkpoints::options_at(url).ok()?;
     theirs.spec_text.filter(|_| theirs.spec == asked.spec)
 }
 
@@ -181,7 +181,7 @@ pub fn pull<'a>(
     start: Start,
     audience: Audience,
 ) -> Result<Finished<'a>, Error> {
-    let (target, theirs) = store::options_at(url)?;
+    let (target, theirs) = checkpoints::options_at(url)?;
     let options = Options {
         // `until` needs a number of failures.
         stop_after: if theirs.until.is_empty() { 0 } else { i32::MAX as usize },

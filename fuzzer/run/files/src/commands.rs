@@ -71,11 +71,6 @@ pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) ->
     )))
 }
 
-/// Does nothing. Delete it with its last call, in the command `crash-states`.
-pub fn warn_of_first_rules(_: &mut Session<'_>, _: &Loaded<'_>) -> Result<(), Error> {
-    Ok(())
-}
-
 /// Names the command of a foreign schedule. For commands whose purpose is to run it or to keep it.
 pub fn announce(session: &mut Session<'_>, loaded: &Loaded<'_>) -> Result<(), Error> {
     announce_of(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path))

@@ -16,9 +16,6 @@ use std::ffi::OsString;
 use std::fmt::{self, Display};
 use std::path::Path;
 
-/// Delete this with its last use, in `config/targets.rs` of the command line.
-pub const RULES: &str = "rules";
-
 const COMMENT: &str = "# misrule.toml:";
 
 /// The campaign that a run or a schedule belongs to.

@@ -7,9 +7,7 @@ use misrule_host::session::Session;
 use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
-use misrule_search::{
-    CELL_ORDER, DefaultLenses, GOALS, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals,
-};
+use misrule_search::{DefaultLenses, GOALS, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, Target, nearest};
@@ -223,7 +221,7 @@ pub fn lenses(
                     chosen.push(full);
                 }
             }
-            chosen.sort_by_key(|name| (SIGNALS.iter().any(|(signal, _)| signal == name), name == CELL_ORDER));
+            chosen.sort_by_key(|name| SIGNALS.iter().any(|(signal, _)| signal == name));
         }
     }
     if chosen.is_empty() && lens_default != DefaultLenses::Nothing {

@@ -23,8 +23,8 @@ use crate::waits;
 use misrule_launch::Program;
 use misrule_workloads::Entry;
 use misrule_world::{
-    Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary,
-    bits, did_you_mean, nearest,
+    Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary, bits,
+    did_you_mean, nearest,
 };
 use operations::Operations;
 use own::{OwnOperation, When};

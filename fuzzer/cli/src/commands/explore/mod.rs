@@ -11,7 +11,7 @@ use crate::session::Session;
 use crate::{resolve, schedules};
 use clap::Args;
 use exploration::Exploration;
-use misrule_campaign::http::{self, Request, Response};
+use misrule_campaign::watch::http::{self, Request, Response};
 use misrule_files::commands::check_consent;
 use misrule_files::spec::Given;
 use misrule_report::{Failure, Step, live_data, live_page};

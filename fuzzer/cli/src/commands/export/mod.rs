@@ -175,7 +175,7 @@ fn page(loaded: &Loaded<'_>, checked: &Checked) -> String {
     let seed = loaded.file.header.seed;
     let mut shown = shown::replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, &checked.replay);
     if shown.violates.is_none() {
-        shown.message = format!("the replay has the verdict `{}`", checked.verdict);
+        shown.message = format!("the replay has the verdict `{}`", checked.verdict());
     }
     html_page(&Failure { meaning: shown::meaning(&loaded.attached, &shown.property).to_owned(), ..shown })
 }
@@ -198,14 +198,14 @@ fn write(
             "format": arguments.format.name(),
             "out": out,
             "steps": steps,
-            "verdict": checked.verdict,
+            "verdict": checked.verdict(),
             "text": out.is_none().then_some(text),
         });
         write_json(session, &object)?;
     } else if let Some(out) = out {
         let file = word(&loaded.path);
         let out = word(&out);
-        writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict)?;
+        writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict())?;
     } else {
         // Print no summary line, so that another program can read the output.
         write!(session.out, "{text}")?;

@@ -95,7 +95,7 @@ pub(super) fn run(
             "out": out,
             "step": step,
             "steps": steps,
-            "verdict": checked.verdict,
+            "verdict": checked.verdict(),
             "text": null,
             "cores": export.cores,
         });
@@ -106,7 +106,11 @@ pub(super) fn run(
         }
         let file = word(&loaded.path);
         let out = word(&out);
-        writeln!(session.out, "file={file} out={out} step={step} steps={steps} verdict={}", checked.verdict)?;
+        writeln!(
+            session.out,
+            "file={file} out={out} step={step} steps={steps} verdict={}",
+            checked.verdict()
+        )?;
     }
     Ok(OK)
 }

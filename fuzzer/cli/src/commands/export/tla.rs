@@ -39,7 +39,7 @@ pub(super) fn run(
             "format": "tla",
             "out": out,
             "steps": steps,
-            "verdict": checked.verdict,
+            "verdict": checked.verdict(),
             "text": null,
             "module": export.module,
             "files": export.files.iter().map(|(name, _)| name).collect::<Vec<_>>(),
@@ -69,7 +69,7 @@ pub(super) fn run(
     writeln!(
         session.out,
         "\nfile={file} out={out} steps={steps} states={states} verdict={}",
-        checked.verdict
+        checked.verdict()
     )?;
     Ok(OK)
 }

@@ -103,19 +103,6 @@ pub(super) struct Arguments {
     print_config: bool,
 }
 
-/// The flags for worker processes.
-#[derive(Debug, Args)]
-pub(crate) struct WorkerFlags {
-    #[command(flatten)]
-    limits: Limits,
-}
-
-impl WorkerFlags {
-    pub(crate) fn limits(&self) -> Limits {
-        self.limits
-    }
-}
-
 impl Arguments {
     pub(super) fn options(&self) -> Options {
         Options {

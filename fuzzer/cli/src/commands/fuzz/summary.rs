@@ -8,11 +8,11 @@ use super::{behavior, varied};
 use crate::build;
 use crate::commands::word;
 use misrule_campaign::Finished;
-use misrule_campaign::faults::never_happened;
-use misrule_campaign::followed::Followed;
 use misrule_campaign::goals::Witness;
-use misrule_campaign::problems::{faults, undecided};
-use misrule_campaign::server_problems::untested_faults;
+use misrule_campaign::summary::faults::never_happened;
+use misrule_campaign::summary::followed::Followed;
+use misrule_campaign::summary::problems::{faults, undecided};
+use misrule_campaign::summary::server_problems::untested_faults;
 use misrule_campaign::watch::{self, REPORT};
 use misrule_files::failures::Saved;
 use misrule_files::functions::packages;
@@ -332,7 +332,7 @@ impl CampaignSummary<'_> {
                 counted(summary.kept as u64, "schedule")
             );
         }
-        out.push_str(&misrule_campaign::vary::covered(&self.0.plan.search.varied, summary));
+        out.push_str(&misrule_campaign::options::vary::covered(&self.0.plan.search.varied, summary));
         out.extend(self.function_words());
         out.extend(self.corpus_words());
         out.push_str(&behavior::in_words(self.0));

@@ -149,7 +149,7 @@ pub(crate) fn of_processes(violation: &Violation) -> (Class, String) {
             Class::Unsure,
             "implementation, unless the node only lags: another has the data, so try a higher `patience`",
         ),
-        _ => (Class::Implementation, "the nodes' program breaks the rule"),
+        _ => (Class::Implementation, "the nodes' program or its configuration breaks the rule"),
     };
     (class, evidence.to_owned())
 }

@@ -11,8 +11,8 @@ pub use reach::Reach;
 pub use witness::Witness;
 pub(crate) use witness::{Aim, Reaching, SCENARIO, STAGE};
 
-use crate::failure_names::{check_spelling, has_own_properties};
 use crate::options::Options;
+use crate::options::failure_names::{check_spelling, has_own_properties};
 use misrule_engine::{Step, replay};
 use misrule_files::resolve;
 use misrule_host::exit::Error;

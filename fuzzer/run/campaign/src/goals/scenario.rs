@@ -1,8 +1,8 @@
 //! Finds the scenario that `--goal` names, and checks its stages against the target.
 
-use crate::failure_names::has_own_properties;
+use crate::options::failure_names::has_own_properties;
+use crate::options::vary;
 use crate::options::{CAMPAIGN, Options, Start};
-use crate::vary;
 use misrule_engine::{Step, Varied, replay};
 use misrule_files::resolve;
 use misrule_host::exit::Error;

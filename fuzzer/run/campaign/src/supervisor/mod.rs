@@ -13,12 +13,12 @@ mod view;
 pub(crate) use view::View;
 
 use crate::bugs::base::Base;
+use crate::checkpoints::Store;
 use crate::corpus::coverage::{CorpusWriter, Growth};
 use crate::goals::Witness;
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;
-use crate::pool::{Pool, Progress, Supervision};
-use crate::store::Store;
+use crate::workers::{Pool, Progress, Supervision};
 use misrule_engine::bugs::OnBase;
 use misrule_engine::{Failure, Fingerprint};
 use misrule_files::bugs::BugFile;

@@ -1,7 +1,7 @@
 //! Sends orders to workers and handles their answers. If the target kills a worker, the campaign continues.
 
 use super::Supervisor;
-use crate::pool::{Answer, Event, JournalContent, Order, Pool, Worker, read_journal, was_silent};
+use crate::workers::{Answer, Event, JournalContent, Order, Pool, Worker, read_journal, was_silent};
 use misrule_engine::Failure;
 use misrule_files::spec;
 use misrule_host::exit::Error;

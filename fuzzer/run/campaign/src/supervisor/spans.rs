@@ -1,6 +1,6 @@
 //! The spans of the supervisor's log: generations, their tasks, and minimizing.
 
-use crate::log;
+use crate::watch::log;
 use misrule_search::{Done, Place, Summary};
 use misrule_world::Violation;
 use std::collections::BTreeMap;

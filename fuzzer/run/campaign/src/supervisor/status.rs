@@ -3,11 +3,11 @@
 use super::Supervisor;
 use super::orders::Assignment;
 use crate::bugs::standing;
-use crate::followed::Followed;
 use crate::goals::Unreached;
-use crate::inconclusive;
 use crate::plan::Plan;
-use crate::problems;
+use crate::summary::followed::Followed;
+use crate::summary::inconclusive;
+use crate::summary::problems;
 use misrule_engine::Failure;
 use misrule_files::folder::id;
 use misrule_files::status::{BugStatus, Process, Status, WorkerStatus};

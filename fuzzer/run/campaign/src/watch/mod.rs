@@ -3,6 +3,8 @@
 
 mod charts;
 mod forecast;
+pub mod http;
+pub mod log;
 mod metrics;
 mod pages;
 mod recent;

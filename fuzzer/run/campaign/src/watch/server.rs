@@ -2,7 +2,7 @@
 
 use super::Pages;
 use super::metrics::metrics;
-use crate::http::{self, Request, Response};
+use crate::watch::http::{self, Request, Response};
 use misrule_files::status::Status;
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener, ToSocketAddrs};

@@ -5,8 +5,6 @@ mod layout;
 mod name;
 
 pub use layout::{AS_FOUND, FAILURES, INCONCLUSIVE, MINIMIZED};
-
-pub use crate::migrate::Layout;
 pub use name::{Name, SAFE_MAX, failure_id, id, safe};
 
 use misrule_host::clock;

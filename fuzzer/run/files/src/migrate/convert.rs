@@ -126,7 +126,8 @@ impl Converted {
         }
         let Expectation::Fail { property, fingerprint } = &written.file.header.expect else { return };
         let is_declared = target.properties.iter().any(|(name, _)| name == property);
-        let successor = names::property(property).filter(|_| !is_declared).unwrap_or(property);
+        let successor =
+            misrule_host::migrate::property(property).filter(|_| !is_declared).unwrap_or(property);
         // If the replica kit has the property but gives it another fingerprint, the schedule predates the
         // kit.
         let of_kit = Fingerprint::of(&Violation::new(KIT, successor, "")).to_string();

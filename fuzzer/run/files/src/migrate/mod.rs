@@ -1,10 +1,11 @@
-//! Reads what earlier releases have stored. No other module knows an old format, key or name.
+//! Reads what earlier releases have stored. `misrule_host::migrate` has the old names, since it reads
+//! `misrule.toml`. No other module knows an old format, key or name.
 //!
 //! | stored | is read by |
 //! | --- | --- |
 //! | the text of a schedule | [`Stored`], which runs nothing |
 //! | the steps of a schedule of format 1 | `convert`, which executes them |
-//! | a setting, a contract or a property in any other file | [`setting`], [`contract`], [`property`] |
+//! | a setting in any other file | [`setting`] |
 //! | a run folder of the first release | [`Layout`], `early_run` |
 
 mod convert;
@@ -18,5 +19,5 @@ mod stored;
 pub use convert::Origin;
 pub(crate) use convert::{Converted, convert};
 pub use layout::Layout;
-pub use names::{contract, implied_settings, needs, property, setting, settings};
+pub use names::{implied_settings, needs, setting, settings};
 pub use stored::{Stored, replaced_line};

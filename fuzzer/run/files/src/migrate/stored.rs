@@ -29,7 +29,9 @@ impl Stored {
     /// target.
     pub fn parse(bytes: &[u8]) -> Result<Self, ParseError> {
         let written = utf8(bytes)?;
-        let text = edited(written, |_, line| begins_with(line, "contract").then(|| names::contract(line)));
+        let text = edited(written, |_, line| {
+            begins_with(line, "contract").then(|| misrule_host::migrate::contract(line))
+        });
         let (header, body) = parse_header(&text)?;
         let format = body.format();
         Ok(Self { header, format, has_early_word: text != written, is_of_earlier_machine: false, text })
@@ -49,10 +51,11 @@ impl Stored {
                 };
             }
             if is_earlier
-&& target.is_of_servers()
-&& let Some(today) = server_faults::respelled(line) {
-return Some(today);
-}
+                && target.is_of_servers()
+                && let Some(today) = server_faults::respelled(line)
+            {
+                return Some(today);
+            }
             let is_void = is_earlier && (begins_with(line, "trace") || begins_with(line, "# digests/"));
             is_void.then(|| comment(self.format, line.trim().trim_start_matches("# ")))
         });

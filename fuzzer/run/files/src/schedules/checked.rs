@@ -63,11 +63,7 @@ impl Serialize for Verdict {
 
 /// The result of a replay, compared with the schedule's header.
 pub struct Checked {
-    /// Delete this field and the next once all commands call [`verdict`](Self::verdict()).
-    pub verdict: &'static str,
-    /// The exit code of that verdict.
-    pub code: u8,
-    compared: Verdict,
+    verdict: Verdict,
     /// The replay itself.
     pub replay: Replay,
     /// Sentences about how the replay differs from the header. If it is inconclusive, the first says why.
@@ -80,7 +76,7 @@ pub struct Checked {
 impl Checked {
     /// How the replay compares with the header.
     pub fn verdict(&self) -> Verdict {
-        self.compared
+        self.verdict
     }
 
     /// Returns the error that ended the replay, or else `self`.
@@ -174,7 +170,7 @@ impl Loaded<'_> {
             }
         }
         let error = replay.violation.as_ref().and_then(|it| spec::evaluated(self.spec.as_ref(), it).err());
-        Checked { verdict: verdict.word(), code: verdict.code(), compared: verdict, replay, notes, error }
+        Checked { verdict, replay, notes, error }
     }
 
     /// Why a replay without a violation is inconclusive. `None` if it passes.

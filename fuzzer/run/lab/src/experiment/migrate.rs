@@ -4,7 +4,6 @@
 use super::Experiment;
 use misrule_host::migrate;
 use misrule_host::session::Session;
-use misrule_world::renamed;
 use std::mem;
 use toml::de::{DeTable, DeValue};
 
@@ -34,7 +33,7 @@ pub(crate) fn values(session: &Session<'_>, experiment: &mut Experiment) {
         }
         let has = |name: &str| target.is_some_and(|it| it.properties.iter().any(|(own, _)| *own == name));
         for name in &mut bug.until {
-            if let Some(new) = renamed::property(name).filter(|new| has(new) && !has(name)) {
+            if let Some(new) = migrate::property(name).filter(|new| has(new) && !has(name)) {
                 new.clone_into(name);
             }
         }

@@ -6,7 +6,7 @@
 use super::onlooker::Onlooker;
 use super::second_world::SecondWorld;
 use crate::experiment::reach::{Reach, States, is_guided_by};
-use misrule_campaign::{Limits, Options, Plan, preview};
+use misrule_campaign::{Limits, Options, Plan, plan::preview};
 use misrule_files::lenses::Record;
 use misrule_files::resolve;
 use misrule_host::exit::Error;

@@ -5,7 +5,7 @@ use super::probe::Resolved;
 use crate::experiment::row::AT_ONCE;
 use crate::experiment::{Budget, Cell, Experiment};
 use crate::report::campaigns_min;
-use misrule_campaign::{Options, preview};
+use misrule_campaign::{Options, plan::preview};
 use misrule_host::session::Session;
 use misrule_report::terminal::grouped;
 use misrule_search::Campaign;

@@ -9,7 +9,7 @@ mod process;
 pub(crate) use process::WAIT_MAX;
 
 use crate::plan::Plan;
-use crate::programs;
+use crate::plan::programs;
 use misrule_engine::bugs::OnBase;
 use misrule_engine::{Failure, Source};
 use misrule_files::described::Tie;

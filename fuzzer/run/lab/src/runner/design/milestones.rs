@@ -1,6 +1,6 @@
 //! Finds the project's scenarios and open bugs that can score an experiment. Each other one gets a note.
 
-use misrule_campaign::{Options, Plan, preview};
+use misrule_campaign::{Options, Plan, plan::preview};
 use misrule_files::failures::shrunk;
 use misrule_files::listing::schedules_in;
 use misrule_files::{commands, folder, schedules};

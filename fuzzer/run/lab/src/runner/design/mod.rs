@@ -13,7 +13,7 @@ use crate::experiment::file::File;
 use crate::experiment::reach::{granularity, is_guided_by};
 use crate::experiment::{DEFAULT_ARM, unused};
 use clap::Args;
-use misrule_campaign::{Options, Plan, preview};
+use misrule_campaign::{Options, Plan, plan::preview};
 use misrule_files::resolve;
 use misrule_host::exit::Error;
 use misrule_host::project::{self, NamedTarget};

@@ -1,9 +1,9 @@
 //! What a campaign in a test found.
 
 use crate::corpus::saved::{self, Saved};
-use crate::followed::Followed;
 use crate::plan::Plan;
 use crate::run::Finished;
+use crate::summary::followed::Followed;
 use crate::verdict::Verdict;
 use misrule_engine::{Fingerprint, Source};
 use misrule_files::folder::{MINIMIZED, safe, write};
@@ -165,7 +165,7 @@ impl CampaignResult {
             });
         }
         let summary = outcome.summary;
-        self.varied = crate::vary::covered(&plan.search.varied, &summary);
+        self.varied = crate::options::vary::covered(&plan.search.varied, &summary);
         self.executions = summary.executions;
         self.steps = summary.steps;
         self.snapshot_branches = summary.snapshots.branches;
@@ -280,7 +280,7 @@ impl CampaignResult {
 
 /// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to
 /// `result`. Drift counts only after the search, which may find the same bug by other steps.
-pub(crate) fn replay(
+pub(crate) fn replay_saved(
     session: &Session<'_>,
     plan: &Plan<'_>,
     directory: &Path,

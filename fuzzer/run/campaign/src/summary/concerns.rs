@@ -1,13 +1,13 @@
 //! Everything that a campaign has to say at its end, as one list. The verdict follows from the severities.
 
-use crate::followed::Followed;
 use crate::goals::{self, Unreached};
 use crate::options::Purpose;
 use crate::plan::Plan;
-use crate::problems;
-use crate::server_problems;
 use crate::steady::SteadyExecution;
-use crate::until;
+use crate::summary::followed::Followed;
+use crate::summary::problems;
+use crate::summary::server_problems;
+use crate::summary::until;
 use crate::verdict::{Verdict, new_failures};
 use misrule_engine::bugs::{Excuse, OnBase};
 use misrule_engine::{Failure, Source};

@@ -1,8 +1,8 @@
 //! Counts the faults, requests and goals of a campaign, and warns about gaps in them.
 
 use crate::goals::{self, Unreached};
+use crate::options::vary;
 use crate::plan::Plan;
-use crate::vary;
 use misrule_engine::{Combination, Subject};
 use misrule_report::Exercised;
 use misrule_report::terminal::grouped;

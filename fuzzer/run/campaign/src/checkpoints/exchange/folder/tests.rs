@@ -1,5 +1,5 @@
 use super::*;
-use crate::exchange::suite::{Scratch, behaves};
+use crate::checkpoints::exchange::suite::{Scratch, behaves};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::process::Command;
 use xxhash_rust::xxh3::xxh3_64_with_seed;

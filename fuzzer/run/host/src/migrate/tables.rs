@@ -1,9 +1,8 @@
-//! Reads the keys, settings and contract words that earlier releases wrote into `misrule.toml`,
-//! `campaign.toml` and experiment files. The rest of the program, and the command line, know only today's.
+//! Brings the tables of `misrule.toml`, `campaign.toml` and experiment files to today's words.
 
+use super::names::{contract, lenses, setting, strategy};
 use crate::session::Session;
 use crate::toml_file;
-use misrule_world::Target;
 use std::borrow::Cow;
 use std::mem;
 use toml::de::{DeArray, DeTable, DeValue};
@@ -21,34 +20,24 @@ pub fn keys(table: &mut DeTable<'_>) {
     }
 }
 
-/// Today's name of a stored setting, or `None` if today's targets lack it. A target may use any of the
-/// old names for a setting of its own. `target` is `None` if it belongs to another program.
-pub fn setting<'a>(target: Option<&Target>, name: &'a str) -> Option<&'a str> {
-    let has = |name: &str| target.is_some_and(|target| target.settings.iter().any(|it| it.name == name));
-    match toml_file::key(name.trim()).as_str() {
-        own if has(own) => Some(name),
-        "rules" | "tokio-rules" => None,
-        "sessions" if has("clients") => Some("clients"),
-        _ => Some(name),
-    }
-}
-
-/// A stored contract in today's words: `clock=drift-10` is `clock=within-10%`.
-pub fn contract(words: &str) -> String {
-    let word = |word: &str| match word.trim().strip_prefix("clock=drift-") {
-        Some(percent) => format!("clock=within-{percent}%"),
-        None => word.to_owned(),
-    };
-    words.split(',').map(word).collect::<Vec<_>>().join(",")
-}
-
-/// Applies all of these to a campaign. A value of the wrong type stays, for the caller to refuse.
+/// Migrates the keys and the values of a campaign. A value of the wrong type stays, for the caller to refuse.
 pub(crate) fn campaign(session: &Session<'_>, table: &mut DeTable<'_>) {
     keys(table);
     if let Some(DeValue::String(words)) = value_of(table, "contract") {
         *words = contract(words).into();
     }
     let target = session.target_or_only(value_of(table, "target").and_then(|name| name.as_str())).ok();
+    if let Some(DeValue::String(name)) = value_of(table, "strategy")
+        && let Some(nearest) = strategy(name)
+    {
+        *name = nearest.into();
+    }
+    if let Some(DeValue::String(names)) = value_of(table, "lens").filter(|it| it.as_str() != Some("")) {
+        *names = lenses(target, names).into();
+        if names.is_empty() {
+            rename(table, |key| (toml_file::key(key) != "lens").then(|| key.to_owned()));
+        }
+    }
     let stays = |value: &mut DeValue<'_>| {
         let DeValue::String(text) = value else { return true };
         let Some((name, value)) = text.split_once('=') else { return true };

@@ -1,6 +1,9 @@
 //! The options of a campaign. With the feature `clap`, each is also a flag of `fuzz`, and so a key of
 //! `misrule.toml`. A field's comment is then its help.
 
+pub(crate) mod failure_names;
+pub mod vary;
+
 use misrule_files::counterexample::Counterexample;
 use misrule_files::described::Tie;
 use misrule_files::spec::{Given, Spec};

@@ -1,7 +1,7 @@
 //! What a campaign of servers has left unchecked, although it found no failure.
 
+use crate::options::vary;
 use crate::plan::Plan;
-use crate::vary;
 use misrule_files::functions::packages;
 use misrule_report::terminal::{counted, grouped};
 use misrule_search::{Conformance, Summary};

@@ -2,6 +2,7 @@
 //! regression runs and the minimizer all drive workers through `Pool`.
 
 mod batch;
+pub mod fatal;
 mod file_job;
 mod frame;
 mod journal;
@@ -9,6 +10,7 @@ mod pipes;
 mod processes;
 mod protocol;
 mod shortage;
+pub mod watchdog;
 mod worker;
 
 pub(crate) use journal::{JournalContent, read_journal};

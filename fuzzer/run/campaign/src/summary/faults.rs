@@ -1,7 +1,7 @@
 //! The faults that a campaign was allowed to inject, and that never happened. A pass says nothing about them.
 
+use crate::options::vary;
 use crate::plan::Plan;
-use crate::vary;
 use misrule_search::Summary;
 use misrule_world::{ChoiceKind, DiskEvents, DiskOutcome, NodeFault, On, Role, ServerCounts};
 

@@ -2,7 +2,7 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::protocol::ARGUMENT;
-use crate::log;
+use crate::watch::log;
 use crossbeam_channel::{Receiver, Select, unbounded};
 use misrule_host::clock::{pause, time_waited_by};
 use std::io::{self, Read};

@@ -4,8 +4,8 @@
 use crate::corpus;
 use crate::options::Options;
 use crate::plan::Plan;
-use crate::pool::running;
-use crate::programs;
+use crate::plan::programs;
+use crate::workers::running;
 use misrule_files::counterexample::Counterexample;
 use misrule_files::schedules::Loaded;
 use misrule_files::spec::{COPY, Spec};

@@ -2,7 +2,7 @@
 //! journal.
 
 use crate::options::Limits;
-use crate::pool::{Event, Order, Pool, read_journal};
+use crate::workers::{Event, Order, Pool, read_journal};
 use misrule_engine::{Attempts, Budget, Fingerprint, Minimized, minimize_with};
 use misrule_files::folder::write;
 use misrule_files::schedules::Loaded;

@@ -1,6 +1,7 @@
 //! Stores the results of a campaign: in its run directory, so that it can be resumed, and on a server if
 //! other machines take part. Lost results can be computed again, so the store collects errors and continues.
 
+pub mod exchange;
 mod identity;
 mod restart;
 mod shared;
@@ -8,11 +9,11 @@ mod shared;
 pub(crate) use shared::options_at;
 pub use shared::supervisors;
 
+use crate::checkpoints::exchange::{self, Exchange, ExchangeError, Put};
 use crate::corpus::coverage::Seeds;
-use crate::exchange::{self, Exchange, ExchangeError, Put};
-use crate::log;
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;
+use crate::watch::log;
 use identity::Identity;
 use misrule_engine::Failure;
 use misrule_files::folder::Folder;

@@ -1,10 +1,14 @@
 //! A campaign with every option resolved, and the files that record it.
 
+pub mod lenses;
+pub mod preview;
+pub(crate) mod programs;
+
 use crate::goals::following::{self, Following};
 use crate::goals::scenario;
-use crate::lenses::{self, lens_and_views, spelled};
 use crate::options::{CAMPAIGN, Options, Start};
-use crate::{goals, vary};
+use crate::plan::lenses::{self, lens_and_views, spelled};
+use crate::{goals, options::vary};
 use misrule_engine::{Budget, Combination, Drawn};
 use misrule_files::counterexample::{Counterexample, Reading};
 use misrule_files::failures::{Draws, Saver, pretty};

@@ -2,8 +2,8 @@
 
 use crate::goals::scenario;
 use crate::options::Options;
+use crate::options::vary;
 use crate::plan::Plan;
-use crate::vary;
 use misrule_host::exit::Error;
 use misrule_host::project::WrittenScenario;
 use misrule_host::session::Session;

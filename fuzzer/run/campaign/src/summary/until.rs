@@ -1,9 +1,9 @@
 //! Warnings about names of `--until` that may never stop a campaign.
 
-use crate::failure_names::{declares_all, has_own_properties, known, unknown};
 use crate::goals;
+use crate::options::failure_names::{declares_all, has_own_properties, known, unknown};
+use crate::options::vary;
 use crate::plan::Plan;
-use crate::vary;
 use misrule_engine::{Combination, PROPERTIES, Source};
 use misrule_files::failures::Saved;
 use misrule_models::has_model_lens;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::exchange::suite::{Scratch, behaves};
+use crate::checkpoints::exchange::suite::{Scratch, behaves};
 use rustix::process::{Pid, Signal, kill_process};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;

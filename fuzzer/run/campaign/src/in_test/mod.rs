@@ -1,9 +1,11 @@
 //! A campaign as a call in a test.
 
+mod result;
+
+pub use result::{CampaignFailure, CampaignResult};
+
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
-use crate::regressions;
-use crate::result::CampaignResult;
 use crate::run::run_plan;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
@@ -291,7 +293,7 @@ impl Campaign {
         plan.check()?;
         let directory = self.regressions.join(self.target.name);
         let mut result = CampaignResult::new(plan.search.seed, directory.clone());
-        regressions::replay(&session, &plan, &directory, &mut result)?;
+        crate::in_test::result::replay_saved(&session, &plan, &directory, &mut result)?;
         if result.is_ok() {
             result.add(run_plan(&mut session, plan, None, Purpose::Search)?, temporary)?;
         }

@@ -4,7 +4,7 @@ use super::{
     CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, SEEDS, Store, UNFINISHED, checkpoint_group, name,
     results,
 };
-use crate::exchange::{self, Exchange, ExchangeError, Put};
+use crate::checkpoints::exchange::{self, Exchange, ExchangeError, Put};
 use crate::options::Options;
 use misrule_engine::Failure;
 use misrule_files::failures::Saver;
