@@ -53,8 +53,8 @@ pub struct Nearby<'a> {
 }
 
 impl<'a> Nearby<'a> {
-    /// The candidates near `script`, which was made of `choices`. They end with the same recovery, and have no
-    /// tails.
+    /// The candidates near `script`, which was made of `choices`. They end with the same recovery, and have
+    /// no tails.
     pub fn new(script: &'a Script, choices: &[Choice], seed: u64, watch: Watch) -> Self {
         let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
         Self { script, recovery, seed, watch, has_tails: false }

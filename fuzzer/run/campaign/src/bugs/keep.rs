@@ -1,5 +1,5 @@
-//! Runs the experiments on a kept failure in a worker, and tries fewer of them if the target ends that process.
-//! They try executions that no campaign has met, and any of those may abort or hang.
+//! Runs the experiments on a kept failure in a worker, and tries fewer of them if the target ends that
+//! process. They try executions that no campaign has met, and any of those may abort or hang.
 
 use super::filing::{Depth, Filed, Filing};
 use crate::corpus::job::Job;

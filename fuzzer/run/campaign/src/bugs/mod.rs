@@ -1,5 +1,5 @@
-//! Known bugs: `keep` files a failure under one, a campaign says how each stands, and `regress --fixed` closes
-//! it. `base` asks the build before a change whether a failure is older than that.
+//! Known bugs: `keep` files a failure under one, a campaign says how each stands, and `regress --fixed`
+//! closes it. `base` asks the build before a change whether a failure is older than that.
 
 pub(crate) mod base;
 mod close;

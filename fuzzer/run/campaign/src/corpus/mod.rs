@@ -2,7 +2,7 @@
 //!
 //! | directory | holds | module |
 //! | --- | --- | --- |
-//! | `corpus/TARGET` | the regression corpus: failures and guards that the user has kept | `kept`, [`regress`] |
+//! | `corpus/TARGET` | the regression corpus: kept failures and guards | `kept`, [`regress`] |
 //! | `misrule-regressions/TARGET` | the failures that a `#[test]` has saved | `saved` |
 //! | `--corpus DIR` | a coverage corpus: passing schedules that a campaign starts from | [`coverage`] |
 //!

@@ -183,8 +183,8 @@ pub(crate) fn test(
     })
 }
 
-/// The outcome of a replay. With `update`, rewrites the header if the bug is fixed, or if the schedule behaves
-/// as recorded and a hash is out of date.
+/// The outcome of a replay. With `update`, rewrites the header if the bug is fixed, or if the schedule
+/// behaves as recorded and a hash is out of date.
 fn conclude(
     session: &Session<'_>,
     path: &Path,
