@@ -4,6 +4,10 @@
 //! a traced server's system calls. `misrule-kernel` answers both. Internal to misrule; it may change in any
 //! release.
 
+// All crates that need Unix depend on this one, so this is the only error that a user sees.
+#[cfg(not(unix))]
+compile_error!("misrule needs Linux or macOS. On Windows, build and run it in WSL 2.");
+
 use std::ffi::CString;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;

@@ -33,9 +33,6 @@
     allow(dead_code, reason = "only the functions that replace libc's use it")
 )]
 
-#[cfg(not(unix))]
-compile_error!("misrule needs Linux or macOS. On Windows, build and run it in WSL 2.");
-
 mod context;
 mod generators;
 pub mod kernel;
