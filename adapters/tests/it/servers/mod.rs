@@ -363,7 +363,7 @@ fn reports_have_words_for_stalls_pauses_and_replies() {
     let store = Store::new("syncs").with("never", &json!({ "eight": "stored 8" }));
     let steps = format!(
         "draw 1 stall 5; {WRITTEN}; request 1 get k0 client=1; timer 1 replies; clog 1->1; \
-         request 1 put k0=8 client=1; timer 1 1s"
+         request 1 put k0=8 client=1; unclog 1->1; timer 1 1s"
     );
     let shown = text(&store.on_steps("show --trust", &steps).stdout);
     assert!(shown.contains("c1#2 is answered 7"), "{shown}");
