@@ -12,10 +12,10 @@
 //!   shares a `Namespace` with the other programs of its node, and inherits nothing from the real machine.
 //! - A [`Probe`] records which of a server's functions run, or holds a thread in one of them.
 //!
-//! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] checks both.
+//! This needs Linux with glibc on x86-64, and permission to trace children. [`is_available`] checks both.
 
 #[cfg_attr(
-    not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))),
+    not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(misrule_portable))),
     path = "portable.rs"
 )]
 mod linux;
