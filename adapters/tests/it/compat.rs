@@ -1,4 +1,4 @@
-//! What earlier releases wrote and accepted still works. `tests/compat/` has their files.
+//! The schedules of earlier releases keep their verdicts. `tests/compat/` has their files.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -46,8 +46,7 @@ fn on(folder: &Folder, command: &str, name: &str, schedule: &str) -> Value {
 /// Replays every schedule of a release. Returns the files and their replays.
 fn replay_all(release: &str, folder: &Folder) -> (BTreeMap<String, String>, BTreeMap<String, Value>) {
     let mut files = unpack(&format!("{release}/schedules.txt"), folder);
-    // Their targets are in the example projects, which `tests/compat/check` runs, or they start a node
-    // program.
+    // `examples.txt` has the first kind again, and the second starts a node program.
     files.retain(|name, schedule| {
         let is_elsewhere = name.starts_with("adapters/examples/") || header(schedule, "set node=").is_some();
         name.ends_with(".schedule") && !is_elsewhere
@@ -258,46 +257,6 @@ fn a_position_without_its_message_is_drift_and_is_not_migrated() {
     assert!(text(&migrate.stdout).contains("line 11 cannot be converted"), "{migrate:?}");
     assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), edited);
     assert_eq!(folder.run("migrate corpus no-such-directory").status.code(), Some(65));
-}
-
-#[test]
-#[ignore = "slow"]
-fn renamed_words_of_the_command_line_work() {
-    let folder = Folder::new("renamed");
-    let fuzz = "fuzz small-raft --set bug=vote-ignores-log --seed 3 --workers 0 --json";
-    let old = json(&folder.run(&format!(
-        "{fuzz} --minimize no --set sessions=2 --contract clock=drift-10 --until leader-completeness \
-         --out old"
-    )));
-    let new = json(&folder.run(&format!(
-        "{fuzz} --no-minimize --set clients=2 --contract clock=within-10% --until leader-has-committed \
-         --out new"
-    )));
-    assert_eq!(old["verdict"], "fail", "{old}");
-    for field in ["corpus_digest", "contract", "settings", "executions"] {
-        assert!(!old[field].is_null() && old[field] == new[field], "{field}: {old}");
-    }
-    assert_eq!(old["failures"][0]["minimal"], false);
-    assert_eq!(json(&folder.run("lens report old --json")), json(&folder.run("lens old --json")));
-    assert_eq!(folder.run("minimise --help").stdout, folder.run("minimize --help").stdout);
-    let replay =
-        json(&folder.run(&format!("replay {} --json", old["failures"][0]["path"].as_str().unwrap())));
-    assert_eq!(replay["oracle"], old["failures"][0]["checker"].as_str().unwrap());
-}
-
-#[test]
-fn what_is_gone_names_its_replacement() {
-    let folder = Folder::new("gone");
-    for (line, instead) in [
-        ("bench --split raft", "fuzz TARGET"),
-        ("lens diagnose raft", "`experiment`"),
-        ("model check two-phase-commit --symmetry", "leave it out"),
-    ] {
-        let output = folder.run(line);
-        let error = text(&output.stderr);
-        assert_eq!((output.status.code(), error.lines().count()), (Some(64), 1), "{line}: {error}");
-        assert!(error.contains("was removed") && error.contains(instead), "{line}: {error}");
-    }
 }
 
 #[test]

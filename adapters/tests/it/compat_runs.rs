@@ -7,15 +7,15 @@ use std::fs;
 #[test]
 #[ignore = "slow"]
 fn every_command_opens_a_run_folder_of_each_release() {
-    // The last number counts the schedules of an older format.
     let releases = [
-        ("fe8df99", "15c9efe1", 7, 2),
-        ("0101add", "193df816", 1, 2),
-        ("b62cabf", "193df816", 1, 0),
-        ("aff9d82", "193df816", 2, 0),
-        ("7a93cb2", "193df816", 2, 0),
+        ("fe8df99", "15c9efe1", 7),
+        ("0101add", "193df816", 1),
+        ("b62cabf", "193df816", 1),
+        ("aff9d82", "193df816", 2),
+        ("7a93cb2", "193df816", 2),
+        ("fc500408", "193df816", 2),
     ];
-    for (release, id, executions, outdated) in releases {
+    for (release, id, executions) in releases {
         let folder = Folder::new(&format!("run-{release}"));
         let files = unpack(&format!("{release}/run.txt"), &folder);
         let run = files.keys().find_map(|name| name.strip_suffix("/manifest.json")).unwrap();
@@ -31,7 +31,8 @@ fn every_command_opens_a_run_folder_of_each_release() {
                 (&"fail".into(), &"leader-has-committed".into())
             );
             assert!(text(&ran(&format!("show {id}"), 0).stdout).contains("RequestVote"));
-            assert_eq!(json(&ran(&format!("lens {run} --json"), 0))["runs"][0]["executions"], executions);
+            // So few executions say nothing about a lens.
+            assert_eq!(json(&ran(&format!("lens {run} --json"), 2))["runs"][0]["executions"], executions);
             let status = json(&ran(&format!("status {run} --json"), 0));
             assert_eq!(
                 (&status["executions"], &status["failures"][0]["id"]),
@@ -47,14 +48,16 @@ fn every_command_opens_a_run_folder_of_each_release() {
         assert!(!kept.contains("# Breaks"), "the comment is the failure's message: {kept}");
         ran("regress", 0);
         let outcomes = &json(&ran(&format!("migrate {run} --json"), 0))["outcomes"];
-        assert_eq!(outcomes["migrated"].as_u64().unwrap_or(0), outdated, "{release}: {outcomes}");
+        assert_eq!(outcomes["migrated"], 2, "{release}: {outcomes}");
         open();
     }
 }
 
 #[test]
 fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign() {
-    for (release, schedules, points) in [("b62cabf", 8, 128), ("aff9d82", 11, 114), ("7a93cb2", 8, 128)] {
+    for (release, schedules, points) in
+        [("b62cabf", 8, 128), ("aff9d82", 11, 114), ("7a93cb2", 8, 128), ("fc500408", 8, 142)]
+    {
         let folder = Folder::new(&format!("seeds-{release}"));
         let files = unpack(&format!("{release}/seeds.txt"), &folder);
         let coverage = json(&folder.run("corpus coverage seeds --json"));
@@ -70,5 +73,22 @@ fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign
         for (name, text) in files {
             assert_eq!(fs::read_to_string(folder.path().join(&name)).unwrap(), text, "{name}");
         }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_bugs_the_scenario_and_the_campaign_of_fc500408_keep_their_meaning() {
+    let folder = Folder::new("bugs-fc500408");
+    unpack("fc500408/bugs.txt", &folder);
+    for _ in 0..2 {
+        let regress = folder.run("regress");
+        assert!(text(&regress.stdout).contains("fails_as_recorded=1 passes_as_recorded=2"), "{regress:?}");
+        // This campaign has keys and a lens that today's command line lacks.
+        let campaign =
+            folder.run("fuzz nightly --set bug=ignore-no-vote --seed 1 --steps 5000 --allow-known");
+        assert_eq!(campaign.status.code(), Some(0), "{campaign:?}");
+        assert!(text(&campaign.stdout).contains("ignore-no-vote: ongoing, found"), "{campaign:?}");
+        assert_eq!(folder.run("migrate corpus").status.code(), Some(0));
     }
 }

@@ -8,7 +8,7 @@ use crate::antithesis::Prefix;
 use crate::client::Template;
 use crate::load;
 use misrule_workloads::{Entry, bank};
-use misrule_world::{Argument, Exclusions, Operation, Settings, SetupError, Shape, kept};
+use misrule_world::{Argument, Exclusions, NodeFault, Operation, Settings, SetupError, Shape, kept};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A client's operation is drawn this many times as often as an operator's.

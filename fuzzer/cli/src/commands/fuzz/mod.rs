@@ -11,7 +11,7 @@ use super::{SpecFlags, write_json};
 use crate::exit::Error;
 use crate::session::Session;
 use clap::Args;
-use misrule_campaign::{Audience, Finished, Limits, Named, Options, Start};
+use misrule_campaign::{Audience, Finished, Named, Options, Start};
 use misrule_host::files::Report;
 use serde_json::Value;
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! Stores the results of a campaign: in its run directory, so that it can be resumed, and on a server if
 //! other machines take part. Lost results can be computed again, so the store collects errors and continues.
 
-pub mod exchange;
+mod exchange;
 mod identity;
 mod restart;
 mod shared;
@@ -9,7 +9,7 @@ mod shared;
 pub(crate) use shared::options_at;
 pub use shared::supervisors;
 
-use crate::checkpoints::exchange::{self, Exchange, ExchangeError, Put};
+use crate::checkpoints::exchange::{Exchange, ExchangeError, Put};
 use crate::corpus::coverage::Seeds;
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;

@@ -7,7 +7,7 @@ pub(crate) mod programs;
 use crate::goals::following::{self, Following};
 use crate::goals::scenario;
 use crate::options::{CAMPAIGN, Options, Start};
-use crate::plan::lenses::{self, lens_and_views, spelled};
+use crate::plan::lenses::{lens_and_views, spelled};
 use crate::{goals, options::vary};
 use misrule_engine::{Budget, Combination, Drawn};
 use misrule_files::counterexample::{Counterexample, Reading};

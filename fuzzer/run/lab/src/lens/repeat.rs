@@ -44,8 +44,12 @@ struct Manifest {
 impl Manifest {
     fn read(session: &Session<'_>, run: &Path) -> Result<Self, Error> {
         let path = run.join("manifest.json");
-        serde_json::from_str(&read_text(session, &path)?)
-            .map_err(|error| Error::Input(format!("{}: {error}", path.display())))
+        let mut manifest: Self = serde_json::from_str(&read_text(session, &path)?)
+            .map_err(|error| Error::Input(format!("{}: {error}", path.display())))?;
+        manifest.contract = misrule_host::migrate::contract(&manifest.contract);
+        let stored = std::mem::take(&mut manifest.settings);
+        manifest.settings.extend(misrule_files::migrate::settings(session.target(&manifest.target)?, stored));
+        Ok(manifest)
     }
 
     /// The options that say what is searched.

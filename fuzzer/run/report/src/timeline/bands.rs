@@ -74,6 +74,7 @@ impl Bands {
             | Choice::Request { .. }
             | Choice::Retry { .. }
             | Choice::Abandon { .. }
+            | Choice::Draw { .. }
             | Choice::Deliver(_)
             | Choice::Timer { .. }
             | Choice::Wait { .. }

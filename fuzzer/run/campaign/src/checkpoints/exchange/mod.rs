@@ -7,9 +7,9 @@ mod redis;
 #[cfg(test)]
 mod suite;
 
-pub use folder::Folder;
+pub(crate) use folder::Folder;
 #[cfg(feature = "redis")]
-pub use redis::Redis;
+pub(crate) use redis::Redis;
 
 use misrule_host::exit::Error;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 ///
 /// Groups and values are named with up to 100 letters, digits, `-` and `_`. Other names are refused, and left
 /// out of lists.
-pub trait Exchange {
+pub(crate) trait Exchange {
     /// Stores a value, unless the name has one.
     ///
     /// # Errors
@@ -82,7 +82,7 @@ pub(crate) fn connect(_address: &str) -> Result<Box<dyn Exchange>, ExchangeError
 
 /// The result of [`Exchange::put`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Put {
+pub(crate) enum Put {
     /// It is the first of its name.
     First,
     /// The name had the same value.
@@ -94,7 +94,7 @@ pub enum Put {
 /// Why an exchange failed, and what is lost by it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
-pub struct ExchangeError {
+pub(crate) struct ExchangeError {
     text: String,
     /// Whether this machine has run out of something.
     is_shortage: bool,

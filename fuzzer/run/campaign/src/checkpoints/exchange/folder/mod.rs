@@ -19,7 +19,7 @@ const LOCK: &str = ".lock";
 const UNFINISHED: &str = ".unfinished";
 
 /// A folder that only one supervisor uses at a time.
-pub struct Folder {
+pub(crate) struct Folder {
     path: PathBuf,
     /// Locked until it is closed.
     _lock: File,
@@ -30,7 +30,7 @@ impl Folder {
     ///
     /// # Errors
     /// Another process uses it, or it cannot be written to.
-    pub fn open(path: &Path) -> Result<Self, ExchangeError> {
+    pub(crate) fn open(path: &Path) -> Result<Self, ExchangeError> {
         fs::create_dir_all(path).map_err(|error| cannot("create", path, &error))?;
         let lock = lock(path)?;
         let unfinished = path.join(UNFINISHED);

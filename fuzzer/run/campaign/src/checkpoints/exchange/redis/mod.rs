@@ -34,7 +34,7 @@ redis.call('SET', KEYS[1], ARGV[1] .. ARGV[2], 'PX', ARGV[3])
 return 1";
 
 /// A campaign on a server that supervisors of several machines share.
-pub struct Redis {
+pub(crate) struct Redis {
     client: Client,
     /// The prefix of all keys of the campaign.
     prefix: String,
@@ -53,7 +53,7 @@ impl Redis {
     ///
     /// # Errors
     /// The address is wrong, or the server cannot be used. No message shows a password.
-    pub fn connect(address: &str) -> Result<Self, ExchangeError> {
+    pub(crate) fn connect(address: &str) -> Result<Self, ExchangeError> {
         let (client, campaign) = parse(address)?;
         let mut redis = Self {
             client,
