@@ -61,7 +61,7 @@
 //! redb claims that it needs atomic bytes, durable syncs and powersafe overwrite, nothing more. The default
 //! is `posix-min,block=64`: blocks small enough to tear a commit slot (128 bytes) and the header (320 bytes),
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
-//! sectors do. A torn header can bring back a commit that was rolled back (`docs/evidence/trophies.md`),
+//! sectors do. A torn header can bring back a commit that was rolled back (`trophies/README.md`),
 //! which `transactions-are-atomic` reports. The name of the file is synced by the client, as redb leaves that
 //! to its user.
 //!

@@ -28,10 +28,9 @@ ENVIRONMENT = {"PATH": "/usr/bin:/usr/sbin", "HOME": "/nonexistent"}
 NAMESPACES = ["unshare", "--net", "--ipc", "--pid", "--mount-proc", "--kill-child"]
 NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 COMMAND = "parallel_driver_test"
-SCHEDULE = f"""misrule schedule 6
+SCHEDULE = f"""misrule schedule 7
 target server 0.1.0
 set nodes=1
-set rules=5
 set template=template
 contract tcp,ordered
 seed 1

@@ -1,4 +1,4 @@
-//! The items that the macros expand to and that misrule reads. They may change in any release.
+//! The items that the macros expand to and that misrule reads.
 
 pub use inventory::submit;
 use std::sync::OnceLock;

@@ -14,11 +14,11 @@ pub use misrule_world::{
     DiskOperation, DiskOutcome, DiskPreset, DrawName, Duty, Effect, Enabled, FacetId, FaultCount, Fields,
     Followed, Follower, Grid, Hidden, Input, Keep, KeepError, KeepShape, Key, Keyed, KeyedValues, Kinds,
     LastStep, Link, LinkOrder, Links, LiveNodes, MakeModel, Mapping, Media, MessageId, Messages, NO_CLIENT,
-    Namespace, NodeId, On, Operation, Peer, Recovering, Recovers, Recovery, Repeats, Report, Role, Row, Run,
-    Seen, ServerContract, ServerFault, Setting, SettingError, SettingKind, Settings, Setup, SetupError,
-    Snapshot, Standing, StorageContract, Survive, SyncFail, System, Tally, Target, TargetBuilder, Tear,
-    TearMode, Timers, Totals, TraceStep, Tracker, Transition, Updates, Violation, Vocabulary, Watch, When,
-    WriteOrder, bits, cluster, differ, names, outside, set_time, system, target,
+    Namespace, NodeId, Numbering, On, Operation, Peer, Recovering, Recovers, Recovery, Repeats, Report, Role,
+    Row, Run, Seen, ServerContract, ServerFault, Setting, SettingError, SettingKind, Settings, Setup,
+    SetupError, Snapshot, Standing, StorageContract, Survive, SyncFail, System, Tally, Target, TargetBuilder,
+    Tear, TearMode, Timers, Totals, TraceStep, Tracker, Transition, Updates, Violation, Vocabulary, Watch,
+    When, WriteOrder, bits, cluster, differ, names, outside, set_time, system, target,
 };
 
 /// Turns what clients saw into histories, and checks those while an execution runs.

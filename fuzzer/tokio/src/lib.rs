@@ -5,6 +5,31 @@
 //!
 //! Elsewhere a service uses this crate in the place of tokio. It is tokio, except for [`net`], [`fs`],
 //! [`task::spawn`], [`task::spawn_blocking`] and [`select!`], which call the same simulation directly.
+//!
+//! # A node
+//!
+//! Node `n2` has the addresses `10.0.0.2` and `fd00::2`, its own `localhost`, and its own disk, with the
+//! working directory `/` and with `/tmp`. It can also read the real `/etc` and `/usr`. With reqwest, point
+//! `SSL_CERT_FILE` at a single certificate below `/etc`, or each start parses all of the system's.
+//!
+//! A destructor or a thread that waits forever after a crash is abandoned, and its memory leaks. misrule
+//! replaces a worker that has too many of those. A `#[test]` cannot be replaced, so it ends with an error.
+//!
+//! With a release of tokio that misrule was not tested with, `block_in_place` needs
+//! [`Service::worker_threads`], and `select!` replays exactly only with `--cfg tokio_unstable`. misrule reads
+//! the release from the crate's path, so a vendored copy without a version there counts as tested.
+//!
+//! # Preemption
+//!
+//! The wrapper `preempting-rustc` lets a schedule switch threads before atomic operations. It needs Linux,
+//! `bash`, `cc` and `ar`.
+//!
+//! - A node's first start has no preemption.
+//! - Nodes share statics, so only `swap`, `compare_exchange` and locks preempt a thread in a `static`.
+//! - A lazy `static` is initialized in only one execution, which moves that step's preemptions. Force such
+//!   statics before the campaign, and do not use rayon's global pool outside nodes.
+//! - A crate without instrumentation may spin on a lock whose holder is preempted. That is slow on x86-64,
+//!   and fails `execution-ends` elsewhere, so add the crate to `MISRULE_PREEMPT`.
 
 mod broken;
 mod checker;

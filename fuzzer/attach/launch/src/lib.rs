@@ -1,5 +1,5 @@
-//! Parses the command that starts a node, and reads the node's log. Maelstrom programs and servers share
-//! this code. Internal to misrule; it may change in any release.
+//! Parses the command that starts a node, and reads the node's log. Maelstrom programs and servers share this
+//! code.
 
 mod exit;
 mod lines;

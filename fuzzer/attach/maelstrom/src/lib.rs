@@ -12,6 +12,14 @@
 //! then repeat themselves. Otherwise they run in real time. The step `wait` lets time pass for a node.
 //!
 //! Internal to misrule; users reach it through the command `misrule`.
+//!
+//! A client has another name at each node: client 2 asks n3 as `c203`. It never retries, and session
+//! guarantees apply to each pair of client and node. These steps exist only here:
+//!
+//! - `clog 1->1` pauses n1: its timers wait, but it still handles requests.
+//! - `draw 1 hold 3` holds the thread that is about to make system call number 3 of n1's next input, until
+//!   `local 1 resume`. With `draw 1 order 17`, the seed 17 picks the thread that runs at each call.
+//! - `draw 1 overtake 2` lets the next message between n1 and a service overtake two older ones.
 
 mod checker;
 mod clock;

@@ -1,8 +1,7 @@
 //! Maelstrom's workloads: the requests of clients, and the checkers of the replies. Maelstrom programs and
 //! servers share them.
 //!
-//! [`WORKLOADS`] has an [`Entry`] for each, which creates a [`Workload`] for each execution. Internal to
-//! misrule; it may change in any release.
+//! [`WORKLOADS`] has an [`Entry`] for each, which creates a [`Workload`] for each execution.
 
 pub mod bank;
 mod counter;

@@ -334,7 +334,7 @@ fn last_line(loaded: &Loaded<'_>, checked: &Checked) -> String {
 
 fn recovery_json(recovered: Recovered, vocabulary: &Vocabulary) -> Value {
     let members = bits(Core(recovered.core).members(vocabulary.nodes));
-    let core: Vec<u16> = members.map(|node| vocabulary.numbering().number(node)).collect();
+    let core: Vec<u16> = members.map(|node| vocabulary.numbering.number(node)).collect();
     let end = recovered.end.word();
     let rounds = recovered.rounds;
     let steps = recovered.steps;

@@ -280,5 +280,5 @@ fn list_shows_the_settings_and_the_contract_of_a_campaign() {
     let mut listed = sandbox.run("list mine --json").json();
     let campaign = listed["targets"][0].as_object_mut().unwrap().remove("campaign").unwrap();
     assert_eq!(campaign["settings"]["bound"], "9");
-    assert_eq!(listed, sandbox.run("list toy --json").json(), "the released fields describe the target");
+    assert_eq!(listed, sandbox.run("list toy --json").json(), "the other fields describe the target");
 }

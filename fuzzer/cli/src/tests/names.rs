@@ -3,7 +3,7 @@
 use super::Sandbox;
 use crate::toy::toy;
 use misrule_search::{SIGNALS, StrategyEntry};
-use misrule_world::Setting;
+use misrule_world::{Capabilities, Setting};
 use serde_json::json;
 
 const FLAGS: &str = "--strategy rounds --liveness never";
@@ -30,7 +30,8 @@ fn a_stored_campaign_may_have_old_keys_and_a_command_line_may_not() {
 fn a_stored_campaign_may_have_old_settings_unless_the_target_uses_their_names() {
     let sandbox = Sandbox::new();
     let with = |name| {
-        let mut target = toy();
+        let mut target =
+            toy().with_capabilities(Capabilities { has_machine: true, ..Capabilities::IN_PROCESS });
         target.settings.push(Setting { name, ..target.settings[0].clone() });
         target
     };

@@ -194,7 +194,7 @@ pub fn tactics_in(capabilities: &Capabilities) -> &'static dyn Tactics {
     struct Usual;
     impl Tactics for Usual {}
 
-    /// For a target that only calls the released `Target::processes`, which cannot name any tactics.
+    /// For a target that only calls `Target::processes`, which cannot name any tactics.
     struct Capturing;
     impl Tactics for Capturing {
         fn examination(&self) -> Examination {

@@ -1,8 +1,7 @@
 //! System calls as values without pointers. Flags, options and error numbers are Linux's.
 //!
 //! `misrule-interpose` decodes a tokio node's calls to libc into these types, and `misrule-syscalls` decodes
-//! a traced server's system calls. `misrule-kernel` answers both. Internal to misrule; it may change in any
-//! release.
+//! a traced server's system calls. `misrule-kernel` answers both.
 
 // All crates that need Unix depend on this one, so this is the only error that a user sees.
 #[cfg(not(unix))]

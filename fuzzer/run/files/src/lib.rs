@@ -10,9 +10,6 @@
 //! | read and edit the file of a known bug | [`bugs`] |
 //! | record how a campaign goes | [`status`], [`progress`], [`lenses`], [`functions`] |
 //! | read what earlier releases wrote | [`migrate`] |
-//!
-//! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any
-//! release.
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
 pub mod bugs;

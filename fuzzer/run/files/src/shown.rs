@@ -19,7 +19,7 @@ pub fn steps(trace: &Trace, target: &Target, vocabulary: &Vocabulary) -> Vec<Ste
 pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabulary: &Vocabulary) -> Step {
     let capabilities = target.capabilities();
     let told = &step.details;
-    let numbering = vocabulary.numbering();
+    let numbering = vocabulary.numbering;
     let changes = match told.node {
         // The fields of a cluster already contain their nodes' names.
         _ if capabilities.is_of_servers => told.changes.iter().map(|change| field(None, change)).collect(),
@@ -249,7 +249,7 @@ pub fn explanation(
         fields: found
             .fields
             .iter()
-            .map(|(node, field)| of_node(&vocabulary.numbering().name(*node), field))
+            .map(|(node, field)| of_node(&vocabulary.numbering.name(*node), field))
             .collect(),
         requests: found.requests,
         late,

@@ -2,8 +2,7 @@
 //! turns.
 //!
 //! [`State`] has the semantics, which are Linux's, and never blocks. [`Machine`] adds threads and blocking,
-//! and answers the calls that `misrule-interpose` takes from libc. Internal to misrule; it may change in any
-//! release.
+//! and answers the calls that `misrule-interpose` takes from libc.
 
 mod disorder;
 mod machine;

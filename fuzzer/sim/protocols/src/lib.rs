@@ -1,5 +1,5 @@
 //! Parsers of network protocols, for the labels of packets, the built-in clients of servers, and misrule's
-//! own HTTP server. They do no I/O. Internal to misrule; it may change in any release.
+//! own HTTP server. They do no I/O.
 
 pub mod http1;
 #[cfg(feature = "labels")]

@@ -1,5 +1,4 @@
-//! Answers the system calls of a traced program from the simulated kernel of its node. Internal to misrule;
-//! it may change in any release.
+//! Answers the system calls of a traced program from the simulated kernel of its node.
 //!
 //! A simulated socket or file has an eventfd as its stand-in, so Linux still picks the numbers of
 //! descriptors, and closes them at `execve`. Pipes and Unix sockets are real. So are the files outside

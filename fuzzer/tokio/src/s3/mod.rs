@@ -2,7 +2,12 @@
 //! feature `s3`.
 //!
 //! Add [`host`] to a service, and point your client at [`ENDPOINT`], with path-style addresses and the secret
-//! key [`SECRET`]. Every bucket exists. `docs/guides/services.md` lists the operations and the faults.
+//! key [`SECRET`]. Every bucket exists. `docs/guides/services.md` lists the faults.
+//!
+//! The store can get, head, put, copy, delete and list objects, with ranges, conditions and multipart
+//! uploads. Other operations get `501 NotImplemented`. It has no versions, object tags, permissions,
+//! checksums or `409 ConditionalRequestConflict`. It has its own clock, so bound the drift with a contract
+//! such as `tcp,clock=within-10%` if your system compares an object's time with its own.
 
 mod listing;
 mod objects;

@@ -147,8 +147,10 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Setting
         DrawName { name: "order", below: 1 << 12 },
         DrawName { name: "overtake", below: 8 },
     ];
-    let vocabulary = Vocabulary {
+    Vocabulary {
         nodes: directory.nodes,
+        open_kinds: true,
+        numbering: directory.names,
         timers: vec!["wait"],
         locals: exchanges::STEPS.to_vec(),
         operations: entry.operations.to_vec(),
@@ -156,8 +158,7 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Setting
         clients: settings.integer("clients") as u8,
         asks_once: true,
         ..Vocabulary::default()
-    };
-    vocabulary.open_with(directory.names)
+    }
 }
 
 /// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its

@@ -23,8 +23,8 @@ use crate::waits;
 use misrule_launch::Program;
 use misrule_workloads::Entry;
 use misrule_world::{
-    Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary, bits,
-    did_you_mean, nearest,
+    Exclusions, NodeFault, NodeId, ServerFault, Settings, Setup, SetupError, Vocabulary, bits, did_you_mean,
+    nearest,
 };
 use operations::Operations;
 use own::{OwnOperation, When};
@@ -156,13 +156,14 @@ impl Config {
             operations,
             clients: settings.integer("clients") as u8,
             asks_once: true,
+            open_kinds: true,
             ..Vocabulary::default()
         };
         let [goals, never, view, events] =
             ["goals", "never", "view", "events"].map(|name| reader.patterns(name));
         let config = Self {
             settings: settings.clone(),
-            vocabulary: vocabulary.open_with(Numbering::FromOne),
+            vocabulary,
             entry,
             harmless: read_harmless(&reader, &nodes)?,
             nodes,

@@ -81,7 +81,7 @@ impl Exploration {
         let step = |choice: &Choice| Step {
             typed: Some(named(*choice, sent_at(choice), self.target.capabilities(), vocabulary)),
             choice: shown::choice(*choice, sent_at(choice), vocabulary),
-            from_n0: vocabulary.numbering() == misrule_world::Numbering::FromZero,
+            from_n0: vocabulary.numbering == misrule_world::Numbering::FromZero,
             ..Step::default()
         };
         self.offered.iter().map(|choice| step(choice).labelled(sending(choice))).collect()

@@ -126,8 +126,7 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
     spec::with_spec_verdict(run, seed, choices, verdict)
 }
 
-/// The detail of a violation in which one node lacks data that another has. For misrule's other crates; it
-/// may change in any release.
+/// The detail of a violation in which one node lacks data that another has.
 #[doc(hidden)]
 pub const MAY_LAG: &str = "another node has the data";
 

@@ -55,7 +55,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
         let steps = (1..=last).filter(|at| !trace.steps[*at].recovery || *at == last).collect();
         return Explanation { steps, needs: needs::needs(run, seed, replay), ..Explanation::default() };
     }
-    let fields = fields::named(trace, violation, run.vocabulary().numbering());
+    let fields = fields::named(trace, violation, run.vocabulary().numbering);
     let of_violator =
         (0..=last).rev().filter(|at| trace.steps[*at].details.node == trace.steps[last].details.node);
     let late = of_violator.take(RECENT).find_map(|at| late::overtaken(trace, at));

@@ -18,7 +18,7 @@ const FUNCTIONS_MAX: usize = 3;
 /// The faults, the nodes that a recovery leaves out, and the links out of order that the failure needs, a
 /// phrase each.
 pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String> {
-    let numbering = run.vocabulary().numbering();
+    let numbering = run.vocabulary().numbering;
     let own_link_pauses = examination_of(run).own_link_pauses;
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     let failpoints = replay.choices.iter().filter_map(Choice::failpoint).count();

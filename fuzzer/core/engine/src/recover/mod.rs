@@ -407,7 +407,7 @@ impl Driver<'_> {
     /// The failure of a core that has made no progress for `time`.
     fn stall_for(&self, time: &str) -> Violation {
         let away = !self.core & self.run.enabled().all_nodes();
-        let numbering = self.run.vocabulary().numbering();
+        let numbering = self.run.vocabulary().numbering;
         let names: Vec<_> = bits(away).map(|node| numbering.name(node)).collect();
         let away =
             if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names.join(", ")) };

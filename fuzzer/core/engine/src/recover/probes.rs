@@ -137,7 +137,7 @@ impl Driver<'_> {
                 _ => {}
             }
         }
-        let name = self.run.vocabulary().numbering().name(node);
+        let name = self.run.vocabulary().numbering.name(node);
         Err(self.unfinished(operation, &format!("{name} does not answer"), began))
     }
 

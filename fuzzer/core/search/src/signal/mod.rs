@@ -25,7 +25,7 @@ use trace::Trace;
 /// The signals that exist, with one sentence each. Any target has them.
 pub const SIGNALS: [(&str, &str); 5] = [
     (SHAPE, "the kinds of a step's input, messages and disk operations; how many requests were answered"),
-    (EDGES, "the code edges that a step ran; for a program built to count them (docs/reference/search.md)"),
+    (EDGES, "the code edges that a step ran; for a program built to count them (docs/guides/coverage.md)"),
     (
         "happens-before",
         "an event, the one before it at its node, the one that sent its message, and the one before that",

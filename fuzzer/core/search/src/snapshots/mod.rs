@@ -4,6 +4,9 @@
 //! of another process. If those fail too, it replays each branch from the start. Snapshots are only a cache:
 //! a branch that fails is replayed, and so is a sample of the others. A target that has a copier
 //! of processes gets `copies` in place of all this.
+//!
+//! Images need an allocator that uses `malloc`, and hold at most 256 threads of tokio nodes. What a node
+//! prints in the image process is discarded, but its writes to real files or shared memory stay.
 
 mod branch;
 mod cache;

@@ -84,14 +84,13 @@ impl<M> Context<M> {
     }
 
     /// When a timer fires: whether a link to or from that node is cut. A simulated kernel needs this to time
-    /// connections out. For misrule's other crates; it may change in any release.
+    /// connections out.
     #[doc(hidden)]
     pub fn is_cut_off(&self, node: NodeId) -> bool {
         self.call_state.cut_off >> node & 1 == 1
     }
 
-    /// The seed of the execution. Like the next three, it is for misrule's other crates, and may change in
-    /// any release.
+    /// The seed of the execution.
     #[doc(hidden)]
     pub fn seed(&self) -> u64 {
         self.call_state.draws.seed
@@ -109,15 +108,13 @@ impl<M> Context<M> {
         self.call_state.timing = Some(timing);
     }
 
-    /// Tells the functions of servers, along with the timing. For misrule's other crates; it may change in
-    /// any release.
+    /// Tells the functions of servers, along with the timing.
     #[doc(hidden)]
     pub fn tell_functions(&mut self, functions: Arc<dyn Functions>) {
         self.call_state.functions = KnownFunctions(Some(functions));
     }
 
     /// Says whether this call has changed the view, so that a specification sees an inner choice that did.
-    /// For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub fn tell_new_view(&mut self, is_new: bool) {
         self.call_state.has_new_view = is_new;

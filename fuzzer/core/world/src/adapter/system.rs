@@ -34,8 +34,7 @@ pub trait System: Sized + 'static {
     /// The part of a node's state that checkers and traces see.
     type View: Default + Clone + Fields;
 
-    /// Whether this is a [`cluster`](crate::cluster). Other systems compile no code for its state. For
-    /// misrule's own use, like the next method; it may change in any release.
+    /// Whether this is a [`cluster`](crate::cluster). Other systems compile no code for its state.
     #[doc(hidden)]
     const HAS_ACTORS: bool = false;
 
@@ -82,13 +81,13 @@ pub trait System: Sized + 'static {
     }
 
     /// Whether a client's call takes many steps, and a timer that fires early may end it without an answer.
-    /// Strategies then give calls time to finish. For misrule's other crates; it may change in any release.
+    /// Strategies then give calls time to finish.
     #[doc(hidden)]
     fn has_long_calls(&self) -> bool {
         false
     }
 
-    /// The nodes that the system only depends on. For misrule's other crates; it may change in any release.
+    /// The nodes that the system only depends on.
     #[doc(hidden)]
     fn hosts(&self) -> crate::Hosts {
         crate::Hosts::default()
@@ -101,15 +100,14 @@ pub trait System: Sized + 'static {
     }
 
     /// The next choice that the system makes itself within the running step: a delivery, a timer or an
-    /// abandoned call. The world calls this until it returns `None`. For misrule's other crates; it may
-    /// change in any release.
+    /// abandoned call. The world calls this until it returns `None`.
     #[doc(hidden)]
     fn inner_choice(&self, _enabled: &Enabled, _links: &Messages<'_, Self::Message>) -> Option<Choice> {
         None
     }
 
     /// Whether the nodes share state, so that a snapshot needs the next two methods in place of
-    /// [`fork`](Self::fork). For misrule's other crates; all three may change in any release.
+    /// [`fork`](Self::fork).
     #[doc(hidden)]
     const IS_SAVED_WHOLE: bool = false;
 
@@ -124,8 +122,7 @@ pub trait System: Sized + 'static {
         None
     }
 
-    /// Implements [`Run::inspector`](crate::Run::inspector). For misrule's other crates; it may change in any
-    /// release.
+    /// Implements [`Run::inspector`](crate::Run::inspector).
     #[doc(hidden)]
     fn inspector<'a>(&'a self, _nodes: &'a [Option<Self::Node>]) -> Option<Box<dyn Inspector + 'a>> {
         None

@@ -122,10 +122,6 @@ pub struct Actors<A> {
     pub(super) on_reconnect: Option<Arc<dyn Handler<A, NodeId>>>,
 }
 
-// The type was released with both traits, and a panic in a handler changes nothing in it.
-impl<A> std::panic::UnwindSafe for Actors<A> {}
-impl<A> std::panic::RefUnwindSafe for Actors<A> {}
-
 impl<A> Debug for Actors<A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Actors").field("vocabulary", &self.vocabulary).finish_non_exhaustive()

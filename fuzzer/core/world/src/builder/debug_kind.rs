@@ -6,7 +6,7 @@ use std::fmt::{self, Debug, Write};
 const PIECES_MAX: u32 = 48;
 
 /// The position of the first of `names` that the value prints, or the number of names. For
-/// [`names!`](crate::names!); it may change in any release.
+/// [`names!`](crate::names!).
 pub fn debug_kind(value: &dyn Debug, names: &[&str]) -> u8 {
     let mut search = Search { names, found: None, pieces: 0 };
     if !names.is_empty() {

@@ -1,4 +1,4 @@
-//! The operations of a type of requests. For misrule's other crates too; it may change in any release.
+//! The operations of a type of requests.
 
 use super::word::assert_word;
 use crate::schedule::vocabulary::shape::operations_of;

@@ -109,8 +109,7 @@ impl<S: System> TargetBuilder<S> {
         Self { parts, checker: (), nodes: 0 }
     }
 
-    /// Starts a target of another way to attach. `tick` is how long a tick of its timers lasts. For misrule's
-    /// other crates; it may change in any release.
+    /// Starts a target of another way to attach. `tick` is how long a tick of its timers lasts.
     #[doc(hidden)]
     pub fn attached(
         name: &'static str,
@@ -243,8 +242,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// Keeps this bit set of nodes in each recovery. For misrule's other crates; it may change in any
-    /// release.
+    /// Keeps this bit set of nodes in each recovery.
     #[doc(hidden)]
     pub fn needing(mut self, nodes: u32) -> Self {
         self.parts.declared.eventually.needed = nodes;
@@ -265,7 +263,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// Changes the target once it is built. For misrule's other crates; it may change in any release.
+    /// Changes the target once it is built.
     #[doc(hidden)]
     pub fn with_target(mut self, change: impl FnOnce(Target) -> Target + Send + Sync + 'static) -> Self {
         self.parts.changes.push(Box::new(change));

@@ -80,7 +80,6 @@ pub trait Checker<S: System>: 'static {
     }
 
     /// The properties of [`eventually`](crate::TargetBuilder::eventually), whose recovery the world directs.
-    /// For misrule's own use; it may change in any release.
     #[doc(hidden)]
     fn eventually(&self) -> Option<&Eventually<S::View>> {
         None

@@ -1,7 +1,6 @@
 //! Turns a quantity that the search pushes up into a few levels.
 
-/// The level of a value. It is below 2,048, and a greater value never has a lower one. For misrule's other
-/// crates; it may change in any release.
+/// The level of a value. It is below 2,048, and a greater value never has a lower one.
 #[inline]
 pub fn quantity_level(value: i64) -> u64 {
     const ZERO: u64 = 1 << 10;

@@ -19,7 +19,7 @@ pub(crate) fn steps_max(nodes: NodeId) -> u32 {
     50_000 + 500 * u32::from(nodes).pow(2)
 }
 
-/// A target's eventual properties. For misrule's own use; it may change in any release.
+/// A target's eventual properties.
 #[derive(Clone, Default)]
 pub struct Eventually<V> {
     pub(crate) properties: Vec<(&'static str, Arc<Holds<V>>)>,

@@ -1,4 +1,4 @@
-//! Which functions of the servers have run. For misrule's other crates; it may change in any release.
+//! Which functions of the servers have run.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,5 +1,4 @@
 //! Lets reports and commands look into running servers. Nothing here changes an execution or its trace hash.
-//! For misrule's other crates; it may change in any release.
 
 use crate::processes::function_coverage::FunctionCollector;
 use crate::state::clients::Call;

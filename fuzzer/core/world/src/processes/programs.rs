@@ -1,5 +1,5 @@
 //! Connects the targets that start programs with the command that runs them. Neither depends on the other,
-//! and nothing here changes an execution's choices. For misrule's other crates; it may change in any release.
+//! and nothing here changes an execution's choices.
 
 use std::fmt::Arguments;
 use std::path::PathBuf;

@@ -3,15 +3,14 @@
 use std::cell::RefCell;
 use std::fmt;
 
-/// How a line begins that tells of a preemption. For misrule's other crates; it may change in any release.
+/// How a line begins that tells of a preemption.
 #[doc(hidden)]
 pub const PREEMPTED: &str = "a thread is preempted";
-/// The same for a host's own fault. It too may change in any release.
+/// The same for a host's own fault.
 #[doc(hidden)]
 pub const STRIKES: &str = "the host has the fault";
 
-/// Whether a line tells how an earlier choice has taken effect, so that reports show it. For misrule's other
-/// crates; it may change in any release.
+/// Whether a line tells how an earlier choice has taken effect, so that reports show it.
 #[doc(hidden)]
 pub fn is_of_choice(line: &str) -> bool {
     [PREEMPTED, STRIKES].iter().any(|start| line.starts_with(start))

@@ -90,7 +90,7 @@ impl Effect {
     );
 
     /// The effect of every choice once a wrapper of [`Run`](crate::Run) has canceled the execution, as at a
-    /// deadline. For misrule's other crates, like the next method; it may change in any release.
+    /// deadline.
     #[doc(hidden)]
     pub const CANCELED: Self = Self::Skipped("the execution was canceled");
 

@@ -1,5 +1,4 @@
-//! Scenarios: situations as ordered stages, and how many of them an execution has matched. For misrule's
-//! other crates; it may change in any release.
+//! Scenarios: situations as ordered stages, and how many of them an execution has matched.
 //!
 //! [`Stages::parse`] reads the stages that a user has written, and a [`Behavior`] has the states of a
 //! counterexample. During a step, [`marks`] collects the events that the scenario names. After the step, the

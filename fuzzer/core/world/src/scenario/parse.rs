@@ -330,7 +330,7 @@ impl<'a> Parser<'a> {
         let word = self.need("a name for the node, such as `a` or `n1`")?;
         let name = word.keyword();
         if let Some(number) = name.strip_prefix('n').filter(|it| is_digits(it)) {
-            let numbering = vocabulary.numbering();
+            let numbering = vocabulary.numbering;
             let node = number.parse().ok().and_then(|it| numbering.node(it)).filter(|node| *node < nodes);
             let all = format!("{} to {}", numbering.name(0), numbering.name(nodes - 1));
             return node

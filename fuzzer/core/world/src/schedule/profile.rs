@@ -119,7 +119,7 @@ impl FaultWeights {
         self
     }
 
-    /// The weight of a server's fault. For misrule's other crates; it may change in any release.
+    /// The weight of a server's fault.
     #[doc(hidden)]
     pub fn of_server_fault(&self, kind: ServerFault) -> u32 {
         let like = FaultKind::One(kind.row().scaled_by);
@@ -138,8 +138,7 @@ impl FaultWeights {
         }
     }
 
-    /// The weight of a server's fault, if the profile names it. For misrule's other crates; it may change in
-    /// any release.
+    /// The weight of a server's fault, if the profile names it.
     #[doc(hidden)]
     pub fn of_named_fault(&self, kind: ServerFault) -> Option<u16> {
         Some(self.0[FaultKind::COUNT + kind as usize]).filter(|weight| *weight != UNNAMED)

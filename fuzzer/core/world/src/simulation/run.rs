@@ -143,7 +143,7 @@ pub trait Run {
         self.about().vocabulary
     }
 
-    /// Looks into the nodes, if they are servers. For misrule's other crates; it may change in any release.
+    /// Looks into the nodes, if they are servers.
     #[doc(hidden)]
     fn inspector(&self) -> Option<Box<dyn Inspector + '_>> {
         None
@@ -155,8 +155,7 @@ pub trait Run {
     }
 }
 
-/// Implements the methods of [`Run`] that no wrapper changes, by calling the run in `$field`. For misrule's
-/// other crates; it may change in any release.
+/// Implements the methods of [`Run`] that no wrapper changes, by calling the run in `$field`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! forward_run {

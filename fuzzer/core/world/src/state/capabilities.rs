@@ -5,7 +5,7 @@ use std::any::Any;
 use std::fmt;
 use std::panic::RefUnwindSafe;
 
-/// How a target runs its nodes. For misrule's other crates; it may change in any release.
+/// How a target runs its nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
 pub struct Capabilities {
@@ -76,8 +76,7 @@ impl Capabilities {
 }
 
 /// An implementation of the engine's trait `Tactics`, or `None` for the usual one. The world cannot name that
-/// trait, so it only carries the value from the target to the engine. For misrule's other crates; it may
-/// change in any release.
+/// trait, so it only carries the value from the target to the engine.
 #[derive(Clone, Copy)]
 pub struct AnyTactics(pub Option<&'static (dyn Any + Send + Sync + RefUnwindSafe)>);
 

@@ -5,7 +5,7 @@ use crate::state::servers::roles::NodeFault;
 use misrule_models::NodeId;
 
 /// The hosts of a system. They are its last nodes, take no requests, and are left out of its properties and
-/// its model. For misrule's other crates; it may change in any release.
+/// its model.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hosts {
     /// Their bit set.

@@ -267,7 +267,7 @@ impl<'a, M> Messages<'a, M> {
         self.links.changed[usize::from(to)]
     }
 
-    /// Whether a link is neither cut nor clogged. For misrule's other crates; it may change in any release.
+    /// Whether a link is neither cut nor clogged.
     #[doc(hidden)]
     pub fn is_open(&self, from: NodeId, to: NodeId) -> bool {
         let link = self.links.get(from, to);

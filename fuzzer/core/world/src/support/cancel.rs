@@ -1,5 +1,4 @@
-//! Cancels a step that waits for the real world, or in which a checker runs a long search. For misrule's
-//! other crates; it may change in any release.
+//! Cancels a step that waits for the real world, or in which a checker runs a long search.
 
 use misrule_interpose::snapshots;
 use std::cell::RefCell;

@@ -112,8 +112,7 @@ fn unwound(payload: Box<dyn Any + Send>) -> Box<Unwound> {
 struct OwnPanic(String);
 
 /// Runs a part of a call that has none of the target's code, as when the nodes are other processes. A panic
-/// in it is no failure of the target: it leaves the world, and ends the command as an internal error. For
-/// misrule's other crates; it may change in any release.
+/// in it is no failure of the target: it leaves the world, and ends the command as an internal error.
 #[doc(hidden)]
 pub fn own_code<R>(run: impl FnOnce() -> R) -> R {
     if !is_inside() {

@@ -69,7 +69,7 @@ pub struct Target {
     /// Whether nodes are processes of their own. Then a worker may start processes, and replays may differ.
     pub processes: bool,
     /// Whether a campaign in which no node receives anything is inconclusive. Otherwise it only gets a
-    /// warning. For misrule's other crates; it may change in any release.
+    /// warning.
     #[doc(hidden)]
     pub must_talk: bool,
     /// Whether it was built without an invariant or a checker. For misrule's other crates, like `must_talk`.
@@ -84,8 +84,7 @@ pub struct Target {
     /// Those of its properties that only a recovery checks. Likewise.
     #[doc(hidden)]
     pub eventual_properties: Vec<&'static str>,
-    /// The goals without which a property has checked nothing. For misrule's other crates; it may change in
-    /// any release.
+    /// The goals without which a property has checked nothing.
     #[doc(hidden)]
     pub essential_goals: Vec<&'static str>,
     /// Whether campaigns run its model in every execution; see [`Target::cheap_model`].

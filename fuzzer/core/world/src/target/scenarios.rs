@@ -24,14 +24,14 @@ impl Target {
         self
     }
 
-    /// The declared scenarios with their stages. For misrule's other crates; it may change in any release.
+    /// The declared scenarios with their stages.
     #[doc(hidden)]
     pub fn scenarios(&self) -> &[(String, Vec<String>)] {
         &self.scenarios.declared
     }
 
     /// The same target, whose executions [match](crate::Enabled::scenario) this scenario if they compute
-    /// coverage. For misrule's other crates; it may change in any release.
+    /// coverage.
     #[doc(hidden)]
     #[must_use]
     pub fn watched_by(mut self, scenario: Scenario) -> Self {
@@ -39,13 +39,13 @@ impl Target {
         self
     }
 
-    /// That scenario. For misrule's other crates; it may change in any release.
+    /// That scenario.
     #[doc(hidden)]
     pub fn watched(&self) -> Option<&Scenario> {
         self.scenarios.watched.as_deref()
     }
 
-    /// The predicates with this setup. For misrule's other crates; it may change in any release.
+    /// The predicates with this setup.
     #[doc(hidden)]
     pub fn predicates_with(&self, setup: &Setup) -> Vec<misrule_models::predicates::PredicateName> {
         (self.predicates)(setup)

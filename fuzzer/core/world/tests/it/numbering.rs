@@ -9,7 +9,7 @@ fn read(vocabulary: &Vocabulary, line: &str) -> Option<Choice> {
 }
 
 fn vocabulary(numbering: Numbering) -> Vocabulary {
-    Vocabulary { nodes: 3, timers: vec!["wait"], ..Vocabulary::default() }.open_with(numbering)
+    Vocabulary { nodes: 3, timers: vec!["wait"], open_kinds: true, numbering, ..Vocabulary::default() }
 }
 
 #[test]

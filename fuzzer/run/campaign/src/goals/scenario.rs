@@ -141,8 +141,7 @@ fn parse_as_known(
     let has_lens = resolve::usable(target, &setup.settings).into_iter().any(is_of_predicates);
     let predicates = if has_lens { target.predicates_with(setup) } else { Vec::new() };
     let vocabulary = run.vocabulary();
-    let prefixes: Vec<_> =
-        (0..vocabulary.nodes).map(|node| vocabulary.numbering().name(node) + ".").collect();
+    let prefixes: Vec<_> = (0..vocabulary.nodes).map(|node| vocabulary.numbering.name(node) + ".").collect();
     let without_node = |it| prefixes.iter().find_map(|prefix| str::strip_prefix(it, prefix)).unwrap_or(it);
     let fields: BTreeSet<&str> = fields.iter().map(String::as_str).map(without_node).collect();
     let names = Names {

@@ -113,7 +113,7 @@ impl Shortened {
             Comment { after: step, place, text: format!("# {STAGE} {}: {text:.200}", stage + 1) }
         };
         let bindings = run.enabled().scenario().map_or_default(|matcher| matcher.bindings());
-        let named = |(name, node): (&str, _)| (name.to_owned(), run.vocabulary().numbering().name(node));
+        let named = |(name, node): (&str, _)| (name.to_owned(), run.vocabulary().numbering.name(node));
         (
             Matcher::places(&history.0).into_iter().enumerate().map(comment).collect(),
             bindings.into_iter().map(named).collect(),

@@ -85,7 +85,7 @@ impl SteadyExecution {
         let setup = Setup { settings, contract: plan.usual_contract(), lenses: Vec::new() };
         let mut run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
         let nodes = run.vocabulary().nodes;
-        let numbering = run.vocabulary().numbering();
+        let numbering = run.vocabulary().numbering;
         let choices = vec![Choice::Recover { core: whole_core(nodes) }];
         let watch = Watch { trace: true, ..Watch::default() };
         let mode = Mode { seed: mix(plan.search.seed), watch, if_disabled: IfDisabled::Skip };

@@ -1,4 +1,7 @@
 //! One campaign as a child process.
+//!
+//! Its CPU time includes its startup, its snapshot process and its nodes' programs. It syncs its files in the
+//! temporary directory, so `TMPDIR=/dev/shm` speeds up many short campaigns.
 
 use super::attempts::{self, Spent};
 use super::measuring;

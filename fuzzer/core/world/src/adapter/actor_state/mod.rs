@@ -14,7 +14,7 @@ pub(crate) use timers::{Clocks, MILLISECOND, Payload, SECOND, nanoseconds};
 /// The draw that lets a node's time pass before its next input, in percent of the way to its next timer.
 pub(crate) const IDLE_DRAW: u8 = 0;
 
-/// The parts that a cluster has turned on. For misrule's own use; it may change in any release.
+/// The parts that a cluster has turned on.
 #[derive(Clone, Debug, Default)]
 pub struct ActorOptions {
     pub(crate) settings: Arc<Settings>,

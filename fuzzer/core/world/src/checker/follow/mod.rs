@@ -11,7 +11,8 @@ use std::cell::Cell;
 use std::fmt::Debug;
 
 thread_local! {
-    /// How the default of [`Mapping::project`] reports itself. The released method has no result.
+    /// How the default of [`Mapping::project`] reports itself. Users implement that method without a
+    /// result.
     static LACKS_PROJECTION: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -52,7 +53,6 @@ pub trait Mapping<S: System>: 'static {
     }
 
     /// Whether the crash inside this step equals a crash before it, so that the restart needs no projection.
-    /// For misrule's own use; it may change in any release.
     #[doc(hidden)]
     fn crashed_without_effect(&self, _seen: &Seen<'_, S>) -> bool {
         false

@@ -7,7 +7,7 @@ use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What the executions of servers have exercised. For misrule's other crates; it may change in any release.
+/// What the executions of servers have exercised.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerCounts {
     /// How often each fault was injected.

@@ -38,7 +38,7 @@ impl ServiceCounts {
     }
 }
 
-/// How many datagrams had each fault. For misrule's other crates; it may change in any release.
+/// How many datagrams had each fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DatagramFaults {
     /// They never arrived.

@@ -60,8 +60,7 @@ impl Traffic {
         self.stable_after.sort_unstable();
     }
 
-    /// The increase of each count since `earlier`. The lists keep only the entries that grew. For misrule's
-    /// other crates; it may change in any release.
+    /// The increase of each count since `earlier`. The lists keep only the entries that grew.
     #[doc(hidden)]
     #[must_use]
     pub fn since(mut self, earlier: &Self) -> Self {

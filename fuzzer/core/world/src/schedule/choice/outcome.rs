@@ -67,8 +67,7 @@ impl DiskOutcome {
     }
 }
 
-/// A set of things that happened to disks inside calls. For misrule's other crates; it may change in any
-/// release.
+/// A set of things that happened to disks inside calls.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskEvents(u16);

@@ -161,7 +161,7 @@ impl Contract {
         }
     }
 
-    /// Whether a server can have that fault at all. For misrule's other crates; it may change in any release.
+    /// Whether a server can have that fault at all.
     #[doc(hidden)]
     pub fn allows_server_fault(&self, kind: ServerFault) -> bool {
         self.servers.nodes_max(kind) > 0 && (self.down > 0 || !kind.restarts())

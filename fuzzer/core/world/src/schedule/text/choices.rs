@@ -17,7 +17,7 @@ use misrule_models::NodeId;
 /// written as `?7`, which does not read back.
 pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
     let word = choice.word();
-    let numbering = vocabulary.numbering();
+    let numbering = vocabulary.numbering;
     let number = |node| numbering.number(node);
     match choice {
         Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
@@ -205,7 +205,7 @@ impl<'a> Reader<'_, 'a> {
 
     /// The numbers of the first and the last of this many nodes.
     fn numbers(&self, nodes: NodeId) -> (u64, u64) {
-        let first = u64::from(self.vocabulary.numbering().number(0));
+        let first = u64::from(self.vocabulary.numbering.number(0));
         (first, (first + u64::from(nodes)).saturating_sub(1))
     }
 
@@ -306,7 +306,7 @@ impl<'a> Reader<'_, 'a> {
             Argument::Below(bound) => self.below("a value", bound)?,
             Argument::Peer => {
                 let expected =
-                    format!("{} other than {}", self.node_range(), self.vocabulary.numbering().number(node));
+                    format!("{} other than {}", self.node_range(), self.vocabulary.numbering.number(node));
                 let word = self.words.need(&expected)?;
                 let peer = self.node_in(word)?;
                 if peer == node {

@@ -5,6 +5,7 @@ pub(crate) mod numbering;
 pub(crate) mod shape;
 
 use misrule_models::NodeId;
+use numbering::Numbering;
 use shape::Shape;
 
 /// The most timers, and the most local steps, that a node can have.
@@ -40,6 +41,8 @@ pub struct Vocabulary {
     /// Whether clients abandon calls and never retry them. Set it if the system would take a retry for a new
     /// call.
     pub asks_once: bool,
+    /// How text numbers the nodes.
+    pub numbering: Numbering,
 }
 
 impl Vocabulary {
@@ -185,7 +188,6 @@ pub struct DrawName {
     pub below: u32,
 }
 
-/// For misrule's other crates; these may change in any release.
 #[doc(hidden)]
 impl DrawName {
     /// The draw that preempts threads in a node's next step. Unless a choice fixes it, none is preempted.

@@ -57,7 +57,7 @@ impl Environment {
         }
         self.enabled.totals.outputs += 1;
         if self.watch.trace {
-            let link = self.vocabulary.numbering().link(from, to);
+            let link = self.vocabulary.numbering.link(from, to);
             self.trace_effect(format!("sent {link} {:?} (lost: link is closed)", contents.show(number)));
         }
         contents.discard(number);

@@ -225,7 +225,7 @@ impl Environment {
         self.died = true;
         marks::fault(ChoiceKind::Crash, true, node);
         if self.watch.trace && self.enabled.capabilities().has_waits {
-            self.trace_effect(format!("{} passes its crash point", self.vocabulary.numbering().name(node)));
+            self.trace_effect(format!("{} passes its crash point", self.vocabulary.numbering.name(node)));
         }
         // A node that is dropped in the middle of a call may panic. A dead process would not.
         let _ = muted(|| guard(node, || nodes.drop_node(node)));

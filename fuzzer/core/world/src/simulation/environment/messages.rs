@@ -84,7 +84,7 @@ impl Environment {
     #[cold]
     fn sent_to_nobody(&self, message: Outgoing, contents: &mut dyn Contents, report: &mut Report) {
         let name = self.vocabulary.kind_name(message.kind).unwrap_or("message");
-        let sender = self.vocabulary.numbering().name(message.from);
+        let sender = self.vocabulary.numbering.name(message.from);
         let content = contents.show(message.number);
         let address = if message.to == Context::<()>::NOBODY {
             String::new()
@@ -109,14 +109,14 @@ impl Environment {
         } else {
             ""
         };
-        let link = self.vocabulary.numbering().link(message.from, message.to);
+        let link = self.vocabulary.numbering.link(message.from, message.to);
         let content = contents.show(message.number);
         self.trace_effect(format!("sent {link} {content:?}{lost}"));
     }
 
     #[cold]
     fn trace_taken(&mut self, verb: &str, id: MessageId, number: u32, contents: &dyn Contents) {
-        let link = self.vocabulary.numbering().link(id.from, id.to);
+        let link = self.vocabulary.numbering.link(id.from, id.to);
         let content = contents.show(number);
         self.trace_effect(format!("{verb} {link} {content:?}"));
     }

@@ -240,7 +240,7 @@ impl Environment {
                 node,
                 name,
                 nodes: self.vocabulary.nodes,
-                numbering: self.vocabulary.numbering(),
+                numbering: self.vocabulary.numbering,
                 up: self.enabled.up,
                 events,
                 values: &StepValues { env: self, data, node, sent, fault },

@@ -114,7 +114,7 @@ impl Environment {
     fn change_link(&mut self, kind: ChoiceKind, verb: &str, from: NodeId, to: NodeId) {
         self.block(kind, from, to);
         if self.watch.trace {
-            self.trace_effect(format!("{verb} {}", self.vocabulary.numbering().link(from, to)));
+            self.trace_effect(format!("{verb} {}", self.vocabulary.numbering.link(from, to)));
         }
     }
 
@@ -175,7 +175,7 @@ impl Environment {
         let mut parts = self.waiters(progress);
         let mut timers = Vec::new();
         for node in self.core_nodes() {
-            let waiter = self.vocabulary.numbering().name(node);
+            let waiter = self.vocabulary.numbering.name(node);
             for timer in bits(self.enabled.timers[usize::from(node)]) {
                 let name = self.vocabulary.timers.get(usize::from(timer)).copied().unwrap_or("a timer");
                 timers.push(format!("{name} of {waiter}"));
@@ -201,7 +201,7 @@ impl Environment {
             }
         }
         let clause = |(node, awaited, others)| {
-            let first = self.vocabulary.numbering().name(node);
+            let first = self.vocabulary.numbering.name(node);
             match others {
                 0 => format!("{first} waits for {awaited}"),
                 _ => format!("{first} and {others} more wait for {awaited}"),
@@ -230,7 +230,7 @@ impl Environment {
             for to in self.core_nodes() {
                 let kinds = self.waiting_kinds(from, to);
                 if !kinds.is_empty() {
-                    let link = self.vocabulary.numbering().link(from, to);
+                    let link = self.vocabulary.numbering.link(from, to);
                     links.push(format!("{link}: {}", kinds.join(", ")));
                 }
             }

@@ -99,7 +99,7 @@ impl Environment {
         for node in bits(self.enabled.up) {
             if has_fields {
                 // The view of a server has the node's name before each field.
-                let prefix = self.vocabulary.numbering().name(node) + ".";
+                let prefix = self.vocabulary.numbering.name(node) + ".";
                 data.view_fields(node, &mut |name, value| {
                     marks::field(name.strip_prefix(&prefix).unwrap_or(name), value, node);
                 });

@@ -7,7 +7,6 @@ use crate::schedule::choice::server_fault::{Impact, ServerFault};
 use crate::state::enabled::Enabled;
 use misrule_models::NodeId;
 
-/// For misrule's other crates; these may change in any release.
 #[doc(hidden)]
 impl Enabled {
     /// Bit set of the nodes whose server is paused.

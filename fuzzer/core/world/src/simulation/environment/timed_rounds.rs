@@ -34,7 +34,7 @@ const GROWTH_MAX: u32 = 4;
 /// this many rounds.
 const BACKLOG_ROUNDS: u32 = 32;
 
-/// The state of such a recovery. `Run::direct` is released with a shared borrow, hence the cells.
+/// The state of such a recovery. `Run::direct` takes a shared borrow, hence the cells.
 #[derive(Default)]
 pub(crate) struct TimedRounds {
     elapsed: Cell<u64>,

@@ -14,7 +14,7 @@ pub(super) fn node_violation(unwound: Unwound, node: NodeId, vocabulary: &Vocabu
         Unwound::Panicked(place) => return panic_violation(place),
         Unwound::Thrown(payload) => payload,
     };
-    let node = vocabulary.numbering().name(node);
+    let node = vocabulary.numbering.name(node);
     if let Some(BootError(why)) = payload.downcast_ref() {
         Violation::new("boot", "node-starts", format!("{node} did not start: {why}"))
     } else if let Some(error) = payload.downcast_ref::<HostError>() {

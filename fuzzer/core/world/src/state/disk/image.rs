@@ -3,7 +3,7 @@
 use super::files::Files;
 use super::{CURRENT, DiskHandle};
 
-/// The files of a disk. It shares their pages. For misrule's other crates; it may change in any release.
+/// The files of a disk. It shares their pages.
 #[derive(Clone, Debug)]
 pub struct DiskImage {
     files: Files,

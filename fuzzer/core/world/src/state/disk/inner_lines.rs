@@ -14,8 +14,8 @@ impl DiskHandle {
         })
     }
 
-    /// Takes the faults that the running call has met so far, each with the operation that it has hit, if
-    /// the step is traced. For misrule's other crates; it may change in any release.
+    /// Takes the faults that the running call has met so far, each with the operation that it has hit, if the
+    /// step is traced.
     pub fn take_hits(self) -> Vec<(DiskOutcome, String)> {
         CURRENT.with_borrow_mut(|disk| disk.as_mut().map_or_default(|it| std::mem::take(&mut it.hits)))
     }

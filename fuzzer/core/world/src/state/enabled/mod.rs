@@ -233,14 +233,13 @@ impl Enabled {
         self.has_long_calls
     }
 
-    /// The number of the draw that preempts threads, if the target has that. For misrule's other crates; it
-    /// may change in any release.
+    /// The number of the draw that preempts threads, if the target has that.
     #[doc(hidden)]
     pub fn preempting_draw(&self) -> Option<u8> {
         self.preempt
     }
 
-    /// How the target runs its nodes. For misrule's other crates; it may change in any release.
+    /// How the target runs its nodes.
     #[doc(hidden)]
     #[inline]
     pub fn capabilities(&self) -> &Capabilities {
@@ -271,14 +270,13 @@ impl Enabled {
         self.timing()?.inexact
     }
 
-    /// Set if the nodes are servers. For misrule's other crates; it may change in any release.
+    /// Set if the nodes are servers.
     #[doc(hidden)]
     pub fn cluster(&self) -> Option<&Cluster> {
         self.timing()?.cluster.as_ref()
     }
 
-    /// Why the role of a server or a host rules out the choice, if it does. For misrule's other crates; it
-    /// may change in any release.
+    /// Why the role of a server or a host rules out the choice, if it does.
     #[doc(hidden)]
     #[inline]
     pub fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {
@@ -289,45 +287,40 @@ impl Enabled {
         }
     }
 
-    /// The nodes that the system only depends on. For misrule's other crates; it may change in any release.
+    /// The nodes that the system only depends on.
     #[doc(hidden)]
     #[inline]
     pub fn hosts(&self) -> &Hosts {
         &self.hosts
     }
 
-    /// The system calls of all programs so far, or 0 if the target counts none. For misrule's other crates;
-    /// it may change in any release.
+    /// The system calls of all programs so far, or 0 if the target counts none.
     #[doc(hidden)]
     pub fn work(&self) -> u64 {
         self.cluster().map_or(0, |cluster| cluster.work)
     }
 
-    /// Bit set of the nodes whose roles allow the fault. For misrule's other crates; it may change in any
-    /// release.
+    /// Bit set of the nodes whose roles allow the fault.
     #[doc(hidden)]
     pub fn exposed_to(&self, fault: NodeFault) -> u64 {
         let excluded = self.cluster().map_or(0, |cluster| cluster.exclusions.of_fault(fault));
         self.all_nodes() & !excluded & !self.hosts().spared_from(fault)
     }
 
-    /// Bit set of the nodes whose roles take the operation now. For misrule's other crates; it may change in
-    /// any release.
+    /// Bit set of the nodes whose roles take the operation now.
     #[doc(hidden)]
     pub fn takers_of(&self, operation: u8) -> u64 {
         let excluded = self.cluster().map_or(0, |cluster| cluster.exclusions.of_operation(operation));
         self.all_nodes() & !excluded & !self.hosts().nodes
     }
 
-    /// The argument of the last request, if it had this type. For misrule's other crates; it may change in
-    /// any release.
+    /// The argument of the last request, if it had this type.
     #[doc(hidden)]
     pub fn last_argument(&self, kind: Argument) -> Option<u32> {
         self.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
     }
 
-    /// How far the execution has matched the target's scenario, if one watches it. For misrule's other
-    /// crates; it may change in any release.
+    /// How far the execution has matched the target's scenario, if one watches it.
     #[doc(hidden)]
     #[inline]
     pub fn scenario(&self) -> Option<&Matcher> {
@@ -340,15 +333,14 @@ impl Enabled {
     }
 
     /// The disk operations other than reads that a node made in the last step. They are counted only if the
-    /// target [has waits](Capabilities::has_waits). For misrule's other crates; it may change in any release.
+    /// target [has waits](Capabilities::has_waits).
     #[doc(hidden)]
     pub fn writes_of(&self, node: NodeId) -> u16 {
         let has_written = self.last().writers >> node & 1 != 0;
         if has_written { self.servers.writes[usize::from(node)] } else { 0 }
     }
 
-    /// Whether the timer is enabled, or is a wait that is not listed as such. For misrule's other crates; it
-    /// may change in any release.
+    /// Whether the timer is enabled, or is a wait that is not listed as such.
     #[doc(hidden)]
     pub fn may_fire(&self, node: NodeId, timer: u8) -> bool {
         let set = self.timers[usize::from(node)];

@@ -4,7 +4,7 @@ use crate::schedule::choice::server_fault::ServerFault;
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// A kind of fault that a role can allow. For misrule's other crates; it may change in any release.
+/// A kind of fault that a role can allow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum NodeFault {
     /// One of the node's links is cut or clogged.
@@ -46,8 +46,7 @@ impl NodeFault {
     }
 }
 
-/// For each fault and each operation, a bit set of the nodes that do not take it. For misrule's other crates;
-/// it may change in any release.
+/// For each fault and each operation, a bit set of the nodes that do not take it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Exclusions {
     faults: [u16; NodeFault::COUNT],

@@ -1,7 +1,5 @@
 //! Goals and invariants of the code under test: `sometimes!`, `always!`, and the lines that processes write
 //! in their place.
-//!
-//! This is for misrule's other crates. It may change in any release.
 
 mod line;
 

@@ -12,7 +12,7 @@ pub struct IpHeader {
     pub class: u8,
 }
 
-/// A packet between two sockets. For misrule's other crates; it may change in any release.
+/// A packet between two sockets.
 #[doc(hidden)]
 #[derive(Clone)]
 pub struct Packet {

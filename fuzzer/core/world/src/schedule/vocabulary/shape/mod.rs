@@ -18,7 +18,7 @@ pub use fields::{Below, Peer};
 use misrule_models::NodeId;
 pub(crate) use reflect::operations_of;
 
-/// The values of a type, numbered from 0. For misrule's other crates; it may change in any release.
+/// The values of a type, numbered from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shape {
     style: Style,
@@ -61,7 +61,7 @@ struct Field {
     shape: Shape,
 }
 
-/// One field of a request, with one of its values. For misrule's other crates; it may change in any release.
+/// One field of a request, with one of its values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FieldValue {
     unit: u32,
