@@ -178,7 +178,7 @@ def prepare(misrule: Path, directory: Path) -> None:
         shutil.copytree(next(directory.glob("failed/failures/*")), directory / "failure", dirs_exist_ok=True)
     found = (directory / "failure/found.schedule").read_text()
     (directory / "found.schedule").write_text(found)
-    (directory / "old.schedule").write_text(found.replace("misrule schedule 2", "misrule schedule 1"))
+    (directory / "old.schedule").write_text("misrule schedule 1\n" + found.split("\n", 1)[1])
 
 
 @contextmanager

@@ -138,54 +138,6 @@ fn schedules_of_7a93cb2_keep_their_verdicts_and_trace_hashes() {
     keeps_verdicts_and_trace_hashes("7a93cb2", 36, &[]);
 }
 
-/// Unpacks a release's project for servers, and returns its files.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-fn unpack_servers(release: &str, folder: &Folder) -> BTreeMap<String, String> {
-    let files = unpack(&format!("{release}/server.txt"), folder);
-    for (name, text) in &files {
-        // The hash of a trace holds for only one build of a server.
-        let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("trace "));
-        fs::write(folder.path().join(name), lines.collect::<String>()).unwrap();
-    }
-    files
-}
-
-/// Most verdicts depend on one fault of servers, and would change if that fault became another or none.
-#[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-#[ignore = "needs redis-server"]
-fn schedules_of_servers_of_7a93cb2_keep_their_verdicts() {
-    let folder = Folder::new("server-7a93cb2");
-    let mut files = unpack_servers("7a93cb2", &folder);
-    let mut gcc = Command::new("gcc");
-    gcc.args(["racy.c", "-pthread", "-o", "racy"]).current_dir(folder.path());
-    assert!(gcc.status().unwrap().success());
-    files.retain(|name, _| name.ends_with(".schedule"));
-    assert_eq!(files.len(), 17);
-    for (name, schedule) in &files {
-        let replay = on(&folder, "replay", name, schedule);
-        let told = ["verdict", "property", "fingerprint"].map(|field| replay[field].as_str());
-        let told: Vec<&str> = told.into_iter().flatten().collect();
-        let expected = schedule.lines().find_map(|line| line.strip_prefix("expect ")).unwrap();
-        assert_eq!(told.join(" "), expected, "{name}: {replay}");
-        assert_eq!(replay["skipped"], 0, "{name}: {replay}");
-    }
-    let regress = folder.run("regress --neighbors 0");
-    assert!(text(&regress.stdout).contains("fails_as_recorded=10 passes_as_recorded=7"), "{regress:?}");
-}
-
-#[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-#[ignore = "needs redis-server"]
-fn a_server_project_of_aff9d82_keeps_its_verdicts_and_runs_a_campaign() {
-    let folder = Folder::new("server-aff9d82");
-    unpack_servers("aff9d82", &folder);
-    let regress = folder.run("regress");
-    assert!(text(&regress.stdout).contains("fails_as_recorded=1 passes_as_recorded=1"), "{regress:?}");
-    let campaign = json(&folder.run("fuzz store --faults none --seed 1 --executions 2 --json"));
-    assert_eq!(campaign["verdict"], "pass", "{campaign}");
-}
-
 #[test]
 #[ignore = "slow"]
 fn migrating_changes_no_replay_and_loses_no_comment() {

@@ -6,6 +6,8 @@ mod campaigns;
 mod checkers;
 mod common;
 mod compat;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod compat_machine;
 mod compat_runs;
 mod console;
 mod crash_points;

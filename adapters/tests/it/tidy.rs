@@ -290,6 +290,19 @@ fn the_engine_learns_the_kind_of_a_target_only_from_its_tactics() {
 }
 
 #[test]
+fn only_the_readers_of_stored_files_know_the_rules_of_earlier_releases() {
+    let mut problems = Vec::new();
+    for (path, text) in files(&["rs"]) {
+        if path.starts_with("fuzzer/") && !path.contains("/migrate") && !is_test(&path) {
+            let names_them =
+                |line: &&str| ["\"rules\"", "tokio-rules", "rules="].iter().any(|it| line.contains(it));
+            problems.extend(text.lines().filter(names_them).map(|line| format!("{path}: {line}")));
+        }
+    }
+    none(&problems);
+}
+
+#[test]
 fn crates_depend_only_on_those_below_them_in_the_architecture() {
     let page = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
     let table = page.split_once("| directory | job |").unwrap().1.split_once("\n\n").unwrap().0;

@@ -108,7 +108,7 @@ print('locked')";
     let store = store.with("node", &node);
     assert_eq!(store.printed("request 1 other; timer 1 1s"), ["beside"]);
     assert_eq!(
-        store.printed("request 1 other; timer 1 1s; request 1 kill; timer 1 1s"),
+        store.printed("request 1 other; timer 1 1s; kill 1; timer 1 1s"),
         ["beside", "locked", "locked"]
     );
 }

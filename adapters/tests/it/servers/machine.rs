@@ -242,7 +242,8 @@ fn the_shell_does_not_show_and_its_hard_limits_are_no_failure() {
     let server = "print(id(os), signal.getsignal(1), os.umask(0), os.nice(0), os.sysconf('SC_OPEN_MAX'))
 if again: kept = [socket.socket() for _ in range(200)]";
     let store = after(Store::new(""), server);
-    let usual = text(&store.on_steps("replay --log", "request 1 kill").stdout);
+    let usual = text(&store.on_steps("replay --log", "kill 1").stdout);
+    assert!(usual.contains("verdict=pass"), "{usual}");
     let odd = "ulimit -Sn 99; ulimit -Ss $(ulimit -Hs); ulimit -v 8000000; umask 77; trap '' HUP";
     assert_eq!(text(&from_shell(&store, odd).output().unwrap().stdout), usual);
     let short = from_shell(&store, "ulimit -n 99").output().unwrap();
@@ -272,8 +273,7 @@ fn a_kill_from_outside_is_an_error_of_the_machine() {
     let store =
         after(Store::new(""), "if again:\n  ctypes.CDLL(None).prctl(15, b'victim')\n  while True: pass");
     assert_eq!(store.verdict(""), "pass");
-    for (before, signal) in
-        [("echo request 1 kill >>steps.schedule; echo recover 1 >>steps.schedule", 9), (":", 15)]
+    for (before, signal) in [("echo kill 1 >>steps.schedule; echo recover 1 >>steps.schedule", 9), (":", 15)]
     {
         let replay = from_shell(&store, before).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let script = format!(
@@ -352,7 +352,7 @@ fn a_lacking_call_excuses_a_violated_specification() {
         );
         fs::write(store.folder.path().join("S.tla"), module).unwrap();
         fs::write(store.folder.path().join("S.cfg"), "INIT Init\nNEXT Next\nINVARIANT Kept\n").unwrap();
-        let output = after(store, server).on_steps("replay --spec S.tla", "request 1 kill; timer 1 1s");
+        let output = after(store, server).on_steps("replay --spec S.tla", "kill 1; timer 1 1s");
         let is_named = text(&output.stderr).contains("tried fanotify_init");
         assert_eq!((output.status.code(), is_named), (Some(code), code == 65), "{action}: {output:?}");
     }
@@ -401,14 +401,14 @@ os.abort()";
 #[ignore = "slow"]
 fn a_flood_of_lines_is_inconclusive() {
     let store = after(Store::new(""), "while again: os.write(2, b'\\n' * 999999); time.sleep(0.01)");
-    assert_eq!(store.verdict("request 1 kill; timer 1 1s"), "unknown");
+    assert_eq!(store.verdict("kill 1; timer 1 1s"), "unknown");
 }
 
 #[test]
 #[ignore = "slow"]
 fn nightly_a_loop_of_calls_is_inconclusive() {
     let store = after(Store::new(""), "while again: os.getuid()");
-    assert_eq!(store.verdict("request 1 kill; recover 1"), "unknown");
+    assert_eq!(store.verdict("kill 1; recover 1"), "unknown");
 }
 
 #[test]

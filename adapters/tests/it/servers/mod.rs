@@ -205,7 +205,7 @@ for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.
         format!("b'HTTP' kept{}", " no".repeat(8))
     );
     assert_eq!(fs::read_to_string(real).unwrap(), "kept");
-    for fault in ["cut 1->2", "clog 2->2"] {
+    for fault in ["cut 1->2", "pause 2"] {
         assert!(store.printed(&format!("{fault}; request 1 run; timer 1 3s")).is_empty(), "{fault}");
     }
 }
@@ -214,8 +214,8 @@ for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.
 #[ignore = "slow"]
 fn only_a_power_loss_takes_what_is_not_synced() {
     for (how, faults, verdict) in [
-        ("lazy", "request 1 kill", "pass"),
-        ("lazy", "request 1 kill; crash 1", "linearizable"),
+        ("lazy", "kill 1", "pass"),
+        ("lazy", "kill 1; crash 1", "linearizable"),
         ("lazy", "crash 1 keep=all", "pass"),
         ("syncs", "crash 1", "pass"),
         ("maps", "crash 1", "pass"),
@@ -233,8 +233,8 @@ fn only_a_power_loss_takes_what_is_not_synced() {
 fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
     for (how, steps, is_answered) in [
         ("lazy", format!("crash 1 at=1; timer 1 1s; {PUT}; timer 1 1s"), false),
-        ("syncs", format!("draw 1 stall 500; {PUT}; timer 1 100ms"), false),
-        ("syncs", format!("draw 1 stall 500; {PUT}; timer 1 replies"), true),
+        ("syncs", format!("stall 1 500; {PUT}; timer 1 100ms"), false),
+        ("syncs", format!("stall 1 500; {PUT}; timer 1 replies"), true),
     ] {
         let trace = text(&Store::new(how).on_steps("replay --full", &steps).stdout);
         assert_eq!(
@@ -276,7 +276,7 @@ for line in sys.stdin:
 fn servers_that_start_together_read_different_times() {
     let store = Store::new("syncs").with("nodes", &2);
     let node = format!("sh -c 'date +began=%s%3N; exec {}'", store.settings["node"]);
-    let steps = "crash 1; crash 2; restart 1; restart 2; request 1 kill; request 2 kill";
+    let steps = "crash 1; crash 2; restart 1; restart 2; kill 1; kill 2";
     let log = text(&store.with("node", &node).on_steps("replay --log", steps).stdout);
     let times: BTreeSet<_> = log.split_whitespace().filter(|word| word.starts_with("began=")).collect();
     assert_eq!(times.len(), 6, "{log}");
@@ -288,9 +288,13 @@ fn a_jump_moves_only_the_time_of_day() {
     let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\n\
         print(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
     let store = Store::new("syncs").with("jumps", &60).running(program);
-    for jump in ["clock-jump 1 -60", "request 1 clock-back 60"] {
-        assert_eq!(store.printed(&format!("request 1 run; {jump}; timer 1 3s")), ["-58 2"]);
-    }
+    assert_eq!(store.printed("request 1 run; clock-jump 1 -60; timer 1 3s"), ["-58 2"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_clog_of_a_servers_own_link_does_not_pass_for_a_pause() {
+    assert_eq!(Store::new("syncs").verdict("clog 1->1"), "drift");
 }
 
 #[test]
@@ -362,8 +366,8 @@ fn a_node_gets_no_descriptor_of_the_shell() {
 fn reports_have_words_for_stalls_pauses_and_replies() {
     let store = Store::new("syncs").with("never", &json!({ "eight": "stored 8" }));
     let steps = format!(
-        "draw 1 stall 5; {WRITTEN}; request 1 get k0 client=1; timer 1 replies; clog 1->1; \
-         request 1 put k0=8 client=1; unclog 1->1; timer 1 1s"
+        "stall 1 5; {WRITTEN}; request 1 get k0 client=1; timer 1 replies; pause 1; \
+         request 1 put k0=8 client=1; resume 1; timer 1 1s"
     );
     let shown = text(&store.on_steps("show --trust", &steps).stdout);
     assert!(shown.contains("c1#2 is answered 7"), "{shown}");
@@ -383,7 +387,7 @@ fn lines_of_the_log_are_events_of_a_specification() {
     fs::write(store.folder.path().join("Grows.tla"), module).unwrap();
     fs::write(store.folder.path().join("Grows.cfg"), "INIT Init\nNEXT Next\n").unwrap();
     for (value, code) in [(8, 0), (6, 1)] {
-        let steps = format!("{WRITTEN}; draw 1 stall 50; request 1 put k0={value} client=1; timer 1 1s");
+        let steps = format!("{WRITTEN}; stall 1 50; request 1 put k0={value} client=1; timer 1 1s");
         let output = store.on_steps("replay --spec Grows.tla", &steps);
         assert_eq!(output.status.code(), Some(code), "{output:?}");
     }
@@ -392,7 +396,7 @@ fn lines_of_the_log_are_events_of_a_specification() {
 #[test]
 #[ignore = "slow"]
 fn nightly_crash_states_cover_the_operations_inside_a_wait() {
-    let steps = format!("draw 1 stall 50; {PUT}; request 1 put k0=8 client=2; timer 1 replies; recover 1");
+    let steps = format!("stall 1 50; {PUT}; request 1 put k0=8 client=2; timer 1 replies; recover 1");
     for (how, code) in [("syncs", 0), ("empties", 1)] {
         let output = Store::new(how).on_steps("crash-states server --schedule", &steps);
         assert_eq!(output.status.code(), Some(code), "{output:?}");

@@ -125,6 +125,11 @@ fn a_failure_that_is_gone_on_this_machine_says_so() {
     let ran = run(&sandbox, FIXED, "regress");
     assert!(ran.code == 3 && ran.out.contains("passes now") && ran.out.contains(CAVEAT), "{ran:?}");
     assert!(run(&sandbox, FIXED, &format!("replay {KEPT}")).err.contains(CAVEAT));
+    // The steps of an upgrade must not take that for a fix.
+    let old = sandbox.read(KEPT);
+    for flags in ["--update", "--repair --update"] {
+        assert_eq!((outcome(&sandbox, FIXED, flags), sandbox.read(KEPT)), ("passes-now".into(), old.clone()));
+    }
 }
 
 #[test]
@@ -141,6 +146,9 @@ fn an_old_guard_that_has_drifted_or_misses_its_states_is_no_pass() {
 
     sandbox.write(KEPT, &format!("{guard}# states views 00000000\n"));
     assert_eq!(outcome(&sandbox, FIXED, "--update"), "drifted");
+
+    sandbox.write(KEPT, &guard[..guard.find("# states").unwrap()]);
+    assert!(run(&sandbox, FIXED, "regress").out.contains("records no states"));
 
     // Without its hash, it must not be taken for a guard that somebody has just written.
     for line in ["migrate corpus --dry-run", "migrate corpus"] {

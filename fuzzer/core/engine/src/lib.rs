@@ -51,9 +51,9 @@ pub use capture::{Capture, TraceRecorder};
 pub use check::{Difference, Schedules, check};
 pub use classify::{Class, MAY_LAG, classify};
 pub use crash_states::{BrokenStates, CrashCounts, CrashOptions, CrashReport, crash_states};
+pub use draw::ChoiceGenerator;
 pub use draw::clients::draw_argument;
 pub use draw::disk::{draw_keep, draw_outcome, draw_power_loss};
-pub use draw::{ChoiceGenerator, draw_value};
 pub use examination::Examination;
 pub use execute::{Chooser, IfDisabled, Mode, TailChooser, apart, execute, execute_explicit, resume};
 pub use execution::{Execution, Participants, Recovered, RecoveryEnd, Unwatched, Watcher};
@@ -109,7 +109,7 @@ pub trait Tactics: Send + Sync + RefUnwindSafe {
     /// A random choice for the share that the [`ChoiceGenerator`] gives to draws. The tails of stored
     /// schedules depend on how it uses `rng`.
     fn draw(&self, _weights: &FaultWeights, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        Some(draw_value(enabled, rng))
+        Some(draw::draw_value(enabled, rng))
     }
 
     /// The nodes at which a branch from the last step acts.

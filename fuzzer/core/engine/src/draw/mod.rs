@@ -275,7 +275,7 @@ impl ChoiceGenerator {
 }
 
 /// A choice that fixes one of the vocabulary's draws.
-pub fn draw_value(enabled: &Enabled, rng: &mut Rng) -> Choice {
+pub(crate) fn draw_value(enabled: &Enabled, rng: &mut Rng) -> Choice {
     let name = rng.below(enabled.draws.len() as u32) as u8;
     let owner = enabled.hosts().owners_of(name).and_then(|owners| rng.bit_of(owners));
     let node = owner.unwrap_or_else(|| rng.below(u32::from(enabled.nodes)) as NodeId);

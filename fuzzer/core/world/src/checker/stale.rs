@@ -2,8 +2,7 @@
 //!
 //! Such a node may have synced a record and sent a message that its view does not show. A violation of an
 //! invariant or a model before the node restarts may therefore be spurious. This applies only to nodes with a
-//! record log. Checks of nodes with files are expected to read [`Seen::died`], and stored schedules rely on
-//! their verdicts.
+//! record log. Checks of nodes with files are expected to read [`Seen::died`].
 
 use crate::adapter::system::System;
 use crate::checker::Seen;

@@ -38,7 +38,7 @@ replace! {
         match kernel::current(Arc::clone) {
             Some(kernel) if is_rust_thread(start) => {
                 // SAFETY: the standard library is about to start this thread.
-                    unsafe { kernel::ids::assign(argument, here.entropy()) };
+                unsafe { kernel::ids::assign(argument, here.entropy()) };
                 // SAFETY: these are the caller's arguments.
                 unsafe { spawn(&kernel, id, attributes, start, argument) }
             }
@@ -106,14 +106,14 @@ replace! {
         pause(here, duration(unsafe { time.read() }))
     };
     fn usleep(microseconds: c_uint) -> c_int, |here, next| {
-        if !here.is_inside()  {
+        if !here.is_inside() {
             return next();
         }
         note(Kind::Sleep, "usleep", "usleep");
         pause(here, Duration::from_micros(microseconds.into()))
     };
     fn sleep(seconds: c_uint) -> c_uint, |here, next| {
-        if !here.is_inside()  {
+        if !here.is_inside() {
             return next();
         }
         note(Kind::Sleep, "sleep", "sleep");

@@ -105,7 +105,7 @@ impl Tally {
     }
 
     /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
-    /// the names whose counts grew.
+    /// the names whose counts grew, except for a specification's actions and deviations.
     #[must_use]
     pub fn since(mut self, earlier: &Self) -> Self {
         self.events = self.events.since(earlier.events);

@@ -86,6 +86,7 @@ impl Cluster {
                 let is_excluded = self.exclusions.of_operation(operation) & bit(node) != 0;
                 return is_excluded.then_some("the node does not take this operation now");
             }
+            Choice::Clog { from, to } if from == to => return Some("only `pause` pauses a server"),
             Choice::Cut { from, to } | Choice::Clog { from, to } => {
                 (NodeFault::Partition, bit(from) | bit(to))
             }

@@ -96,7 +96,7 @@ fn a_recovery_comes_last_also_behind_a_tail() {
 }
 
 #[test]
-fn other_line_ends_blanks_and_a_byte_order_mark_change_nothing() {
+fn other_line_ends_and_blanks_change_nothing() {
     let vocabulary = vocabulary();
     let expected = parse(SAMPLE, &vocabulary).unwrap();
     let loose = SAMPLE.replace('\n', " \t\r\n").replace("cut ", "\t cut   ");

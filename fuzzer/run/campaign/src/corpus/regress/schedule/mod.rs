@@ -194,7 +194,10 @@ fn conclude(
 ) -> (Outcome, String) {
     let lacks_trace = loaded.origin.is_of_earlier_machine && !is_seed(&loaded.file);
     let outcome = match compare_with_header(loaded, checked) {
-        (Outcome::PassesNow, _) if update => return guard(session, path, loaded, checked),
+        // On another machine, a failure may be gone although its bug is not. Only `--fixed` says that it is.
+        (Outcome::PassesNow, _) if update && !loaded.origin.is_of_earlier_machine => {
+            return guard(session, path, loaded, checked);
+        }
         // Without a trace hash, only the states can tell that a guard still tests its bug.
         (Outcome::Passes, _) if lacks_trace && !states::are_reached(loaded, &checked.replay.choices) => {
             return (Outcome::Drifted, format!("{}: {}", loaded.path, states::MISSED));
@@ -207,6 +210,9 @@ fn conclude(
         }
     };
     let mut notes = Vec::from_iter(loaded.spec_note());
+    if lacks_trace && outcome == Outcome::Passes && !states::are_recorded(loaded) {
+        notes.push(states::UNRECORDED.to_owned());
+    }
     if update && (lacks_trace || loaded.has_spec_changed()) {
         if lacks_trace {
             loaded.record_trace(&checked.replay);
@@ -225,8 +231,7 @@ fn conclude(
 
 /// Adds to a message that an upgrade of misrule, and no change of the target, may explain the outcome.
 fn with_caveat(loaded: &Loaded<'_>, outcome: Outcome, text: String) -> String {
-    let has_changed =
-        matches!(outcome, Outcome::PassesNow | Outcome::Updated | Outcome::Drifted | Outcome::FailsOtherwise);
+    let has_changed = matches!(outcome, Outcome::PassesNow | Outcome::Drifted | Outcome::FailsOtherwise);
     match loaded.origin.caveat().filter(|_| has_changed) {
         Some(caveat) => format!("{text}. Note that {caveat}"),
         None => text,
@@ -283,14 +288,23 @@ fn compare_with_header(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, Stri
         (Verdict::Drift, ..) => (Outcome::Drifted, loaded.first_drift(&checked.replay).unwrap_or_else(notes)),
         (Verdict::Unknown, ..) => (Outcome::Unknown, format!("{path}: {}", notes())),
         (_, None, Expectation::Fail { property, fingerprint }) => {
+            let how = how_to_close(loaded);
             let text = format!(
                 "{path}: passes now, but `expect fail {property} {fingerprint}` is recorded. Is the bug \
-                 fixed? Then `regress --fixed BUG` or --update makes the schedule a guard. If not, \
-                 `regress --repair` looks for it nearby"
+                 fixed? Then {how} makes the schedule a guard. If not, `regress --repair` looks for it nearby"
             );
             (Outcome::PassesNow, text)
         }
         (_, None, Expectation::Pass | Expectation::None) => (Outcome::Passes, String::new()),
+    }
+}
+
+/// What makes a guard of a schedule whose failure is gone.
+fn how_to_close(loaded: &Loaded<'_>) -> &'static str {
+    if loaded.origin.is_of_earlier_machine {
+        "`regress --fixed BUG`, or writing `expect pass`,"
+    } else {
+        "`regress --fixed BUG` or --update"
     }
 }
 

@@ -4,7 +4,7 @@ use super::comments::replace_steps;
 use super::search::{Repair, Search};
 use super::states::{MISSED, Recorder, States, record_states};
 use super::wanted::Wanted;
-use super::{Outcome, ServerTest, Tested, failing, make_guard, scenario_in, test, with_caveat};
+use super::{Outcome, ServerTest, Tested, failing, how_to_close, make_guard, scenario_in, test, with_caveat};
 use crate::corpus::coverage::is_valid_request;
 use misrule_engine::{Fingerprint, Script};
 use misrule_files::schedules::{self, Loaded, Verdict};
@@ -135,8 +135,10 @@ impl FileRepair<'_, '_> {
             (Ok(repair), _) => self.apply(&repair, wanted.as_ref(), record.is_some()),
             (Err(_), None) if outcome == Outcome::PassesNow && self.how.update => return None,
             (Err(_), None) if outcome == Outcome::PassesNow => {
-                let text = "passes now, and no schedule nearby fails. If the bug is fixed, --update makes \
-                    it a guard";
+                let how = how_to_close(&self.loaded);
+                let text = format!(
+                    "passes now, and no schedule nearby fails. If the bug is fixed, {how} makes it a guard"
+                );
                 self.result(
                     outcome,
                     with_caveat(&self.loaded, outcome, format!("{}: {text}", self.loaded.path)),

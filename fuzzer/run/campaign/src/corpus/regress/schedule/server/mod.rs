@@ -186,9 +186,12 @@ impl Testing<'_, '_> {
             Replaces::Guards => is_guard,
             Replaces::All => true,
         };
+        // On another machine, a failure may be gone although its bug is not.
+        let may_close =
+            matches!(self.how.replaces, Replaces::All) || !self.loaded.origin.is_of_earlier_machine;
         match (outcome, substitute) {
             (Outcome::Passes, _) => self.conclude(outcome, "passes"),
-            (Outcome::PassesNow, _) if self.update => {
+            (Outcome::PassesNow, _) if self.update && may_close => {
                 self.loaded.file.header.expect = Expectation::Pass;
                 self.conclude(Outcome::Updated, "passes now, and is rewritten as a guard")
             }
