@@ -3,7 +3,7 @@
 #[test]
 fn misrule_replays() {
     let schedule = "\
-misrule schedule 2
+misrule schedule 7
 target omnipaxos 0.2.4
 set trim=off
 set progress=all

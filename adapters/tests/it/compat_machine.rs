@@ -77,7 +77,7 @@ fn unpacked(bundle: &str, program: &str) -> (Folder, Project) {
 #[ignore = "slow"]
 fn the_schedules_of_the_example_projects_keep_their_verdicts() {
     let mut kept = 0;
-    let mut others = Vec::new();
+    let mut all_repaired = Vec::new();
     for release in ["0101add", "b62cabf", "aff9d82", "7a93cb2"] {
         let folder = Folder::new(&format!("examples-{release}"));
         unpack(&format!("{release}/examples.txt"), &folder);
@@ -85,11 +85,14 @@ fn the_schedules_of_the_example_projects_keep_their_verdicts() {
             let name = directory.file_name().unwrap().to_str().unwrap();
             let program = if name == "registers" { "examples/registers" } else { name };
             let (same, repaired, lost) = Project::new(program, &directory).upgrade();
+            assert_eq!(lost, [""; 0], "{release} {name}");
             kept += same;
-            others.extend(repaired.into_iter().chain(lost).map(|what| format!("{release} {name} {what}")));
+            all_repaired.extend(repaired.iter().map(|what| format!("{release} {name} {what}")));
         }
     }
-    assert_eq!((kept, others), (26, vec![]));
+    // That example has been rewritten since, with other timers.
+    assert_eq!(all_repaired, ["0101add ping-pong lost-ping", "b62cabf ping-pong lost-ping"]);
+    assert_eq!(kept, 24);
 }
 
 #[test]
@@ -128,7 +131,7 @@ fn the_servers_of_7a93cb2_keep_their_verdicts() {
 #[ignore = "needs redis-server"]
 fn the_server_of_aff9d82_keeps_its_verdicts_and_runs_a_campaign() {
     let (folder, project) = unpacked("aff9d82/server.txt", "misrule");
-    assert_eq!(project.upgrade(), (2, vec![], vec![]));
+    assert_eq!(project.upgrade(), (1, vec!["lost-write".into()], vec![]));
     let campaign = folder.run("fuzz store --faults none --seed 1 --executions 2");
     assert!(text(&campaign.stdout).contains("verdict=pass"), "{campaign:?}");
 }

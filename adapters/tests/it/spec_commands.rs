@@ -85,7 +85,7 @@ fn a_refusal_is_explained_in_the_terminal_and_on_its_page() {
     assert!(page.contains("crashes &lt; Limit") && !page.contains("<img>"));
     assert!(!read(&folder, "run/report.html").contains("<img>"));
     let schedule = fs::read_to_string(failure.join("minimized.schedule")).unwrap();
-    assert!(schedule.starts_with("misrule schedule 3\n"), "{schedule}");
+    assert!(schedule.starts_with("misrule schedule 7\n"), "{schedule}");
     assert!(schedule.contains(" tla/Map.tla\ncheckers off\n"), "{schedule}");
     assert_eq!(schedule.lines().filter(|line| line.starts_with("crash")).count(), 2, "{schedule}");
     for (command, code) in [("replay", 1), ("show", 0)] {

@@ -240,7 +240,7 @@ fn executions_and_loads_differ_in_their_mix_of_operations() {
         }
         fs::remove_file(&seen).unwrap();
     };
-    let output = store.fuzz("--executions 24 --faults none --workers 0");
+    let output = store.fuzz("--executions 48 --faults none --workers 0");
     assert!(output.status.success(), "{output:?}");
     assert_each_dominates_once();
     let store = store.with("load", &40);

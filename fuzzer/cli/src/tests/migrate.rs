@@ -53,7 +53,7 @@ fn the_number_of_a_machine_is_dropped_in_any_format_and_spelling_but_only_on_a_m
     let sandbox = kept();
     let text = sandbox.read(KEPT);
     for format in ["schedule 2", "schedule 7"] {
-        for line in ["set rules=5", "> SET Tokio\u{2011}Rules = 2 # why"] {
+        for line in ["set rules=5", "  SET Tokio-Rules = 2 # why"] {
             let old =
                 text.replace("schedule 7", format).replace("\ncontract", &format!("\n{line}\ncontract"));
             sandbox.write("a.schedule", &old);

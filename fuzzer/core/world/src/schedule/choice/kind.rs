@@ -27,7 +27,8 @@ pub enum ChoiceKind {
     Unclog,
     Jump,
     Recover,
-    /// The faults that only servers have, which [`Choice::server_fault`](crate::Choice::server_fault) tells apart.
+    /// The faults that only servers have. [`Choice::server_fault`](crate::Choice::server_fault) tells
+    /// them apart.
     Server,
 }
 

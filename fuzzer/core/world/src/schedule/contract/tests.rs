@@ -129,11 +129,10 @@ fn every_word_is_explained() {
 }
 
 #[test]
-fn case_spaces_and_earlier_names_change_nothing() {
+fn case_and_spaces_change_nothing() {
     let read = |text: &str| Contract::default().overridden(text).unwrap();
     let clean = read("reorder=3+loss,posix-min,block=page,clock=within-10%");
-    assert_eq!(read(" Reorder = 3 + LOSS, posix\u{2013}min ,\u{a0}Block=Page, clock=within-10 %"), clean);
-    assert_eq!(read("reorder=3+loss,posix-min,block=page,clock=drift-10"), clean);
+    assert_eq!(read(" Reorder = 3 + LOSS, posix-min ,\u{a0}Block=Page, clock=within-10 %"), clean);
     assert!(Contract::default().overridden("capacity=1 2").is_err());
 }
 

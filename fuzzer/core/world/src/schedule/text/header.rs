@@ -1,7 +1,6 @@
 //! Reads the header of a schedule.
 
 use super::error::{ParseError, ParseErrorKind};
-use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
 use super::{FORMAT, LIMITS, Limits};
 use crate::schedule::contract::{Contract, ContractError};
@@ -17,8 +16,6 @@ pub struct Body<'a> {
     pub(super) comments: Vec<Comment>,
     pub(super) limits: Limits,
     pub(super) format: u64,
-    /// The dialect that a word of the header suggests.
-    pub(super) hint: Option<Dialect>,
     header_lines: HeaderLines,
     spec: Option<(SpecLines, usize)>,
 }
@@ -74,7 +71,7 @@ pub fn parse_header(text: &str) -> Result<(Header, Body<'_>), ParseError> {
 }
 
 pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header, Body<'_>), ParseError> {
-    let mut reader = Reader { lines: Lines::new(text), comments: Vec::new(), limits, hint: None };
+    let mut reader = Reader { lines: Lines::new(text), comments: Vec::new(), limits };
     let mut words = reader.words(&format!("`{MAGIC} {FORMAT}`"))?;
     let format = format_line(&mut words)?;
     reader.end(words)?;
@@ -106,8 +103,8 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
         header.trace_hash = Some(hash(words.need("the hash of the trace")?)?);
         reader.end(words)?;
     }
-    let Reader { lines, comments, hint, .. } = reader;
-    Ok((header, Body { lines, comments, limits, format, hint, header_lines, spec }))
+    let Reader { lines, comments, .. } = reader;
+    Ok((header, Body { lines, comments, limits, format, header_lines, spec }))
 }
 
 /// The longest version. Warnings print it.
@@ -221,21 +218,17 @@ struct Reader<'a> {
     lines: Lines<'a>,
     comments: Vec<Comment>,
     limits: Limits,
-    hint: Option<Dialect>,
 }
 
 impl<'a> Reader<'a> {
     /// Checks each word of a contract, and returns the contract in plain words.
-    fn contract(&mut self, whole: Word<'_>) -> Result<String, ParseError> {
+    fn contract(&self, whole: Word<'_>) -> Result<String, ParseError> {
         let mut words = Vec::new();
         for part in whole.parts() {
             let word = plain(part.text);
             if word.is_empty() || Contract::default().put(&word).is_none() {
                 let known = Contract::words().map(|(word, _)| word);
                 return Err(part.error("a contract word").near(part.text, known));
-            }
-            if word != plain(part.text) {
-                self.hint = Some(Dialect::Positions);
             }
             words.push(word);
         }

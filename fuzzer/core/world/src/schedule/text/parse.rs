@@ -53,7 +53,8 @@ fn read(
     dialect: Dialect,
     mut wider: Option<&mut Vocabulary>,
 ) -> Result<Written, ParseError> {
-    let Body { mut lines, comments, limits, format, mut hint, .. } = body;
+    let Body { mut lines, comments, limits, format, .. } = body;
+    let mut hint = None;
     let file = ScheduleFile { header, comments, ..ScheduleFile::default() };
     let mut written = Written { file, format, dialect, positions: Vec::new() };
     // The one blank line that sets the header apart is not kept, because it is always written.
@@ -154,7 +155,7 @@ fn choice_kind(word: Word<'_>) -> Result<ChoiceKind, ParseError> {
     {
         return Err(word.error("a choice (the header ends above this line)"));
     }
-    if is_digits(word.text) {
+    if is_digits(word.text) || word.text == ">" {
         return Err(word.error(
             "a choice (a report numbers its steps and leaves some out; use the failure's minimized.schedule)",
         ));

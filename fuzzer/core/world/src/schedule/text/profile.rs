@@ -142,12 +142,12 @@ mod tests {
     }
 
     #[test]
-    fn typed_and_pasted_profiles_equal_the_clean_one() {
+    fn typed_profiles_equal_the_clean_one() {
         let clean = parse_profiles("[links]\ncrash=0\ndrop=1000\n").unwrap();
         for text in [
             "[links] # only\ncrash = 0 # none\ndrop = 1000#all\n",
-            "```toml\r\n[ links ]\r\n  CRASH\u{a0}=\u{a0}0\r\n\tDrop = 1000\r\n```\r\n",
-            "> # quoted\n> [links]\n>\n> crash=0, drop=1000\n",
+            "[ links ]\r\n  CRASH\u{a0}=\u{a0}0\r\n\tDrop = 1000\r\n",
+            "# first\n[links]\n\ncrash=0, drop=1000\n",
         ] {
             assert_eq!(parse_profiles(text), Ok(clean.clone()), "{text}");
         }

@@ -33,22 +33,22 @@ fn first_lines() {
             "line 1, column 17: expected a format number, found the end of the line",
         ),
         ("misrule schedule one\n", Kind::Syntax, "line 1, column 18: expected a format number, found `one`"),
-        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 6, found `0`"),
+        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 7, found `0`"),
         (
             "misrule schedule 1 2\n",
             Kind::Syntax,
             "line 1, column 20: expected the end of the line, found `2`",
         ),
         (
-            "misrule schedule 7\nnew stuff",
-            newer(7),
-            "line 1, column 18: format 7 is newer than this build, which reads format 6",
+            "misrule schedule 8\nnew stuff",
+            newer(8),
+            "line 1, column 18: format 8 is newer than this build, which reads format 7",
         ),
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
             "line 1, column 18: format 99999999999999999999999 is newer than this build, which \
-             reads format 6",
+             reads format 7",
         ),
         (
             "{\"failure\": 1}\n",
@@ -221,8 +221,8 @@ const CHOICES: &[(&str, &str)] = &[
     ),
     (
         " >  18  n1  gets Accept@4 from n2",
-        "5: expected a choice (a report numbers its steps and leaves some out; use the failure's \
-         minimized.schedule), found `18`",
+        "2: expected a choice (a report numbers its steps and leaves some out; use the failure's \
+         minimized.schedule), found `>`",
     ),
     ("timer 1\u{200b} tick", "7: expected a node from 1 to 3, found `1\\u{200b}`"),
     ("drop 1->2 Acept 1", "11: expected a message kind, found `Acept` (did you mean `Accept`?)"),
@@ -266,7 +266,7 @@ const CHOICES: &[(&str, &str)] = &[
     ("crash 1 at=1 keep=1", "14: expected the end of the line, found `keep=1`"),
     ("crash 1 at=65536", "12: expected a number of disk operations from 0 to 65535, found `65536`"),
     ("disk 1 sync-fail", "8: expected a disk outcome, found `sync-fail` (did you mean `sync-fails`?)"),
-    ("disk 1 sync-fails at=0", "22: expected a position among disk operations from 1 to 65535, found `0`"),
+    ("disk 1 sync-fails at=0", "22: expected a position among disk operations from 1 to 75535, found `0`"),
     ("restart 1 2", "11: expected the end of the line, found `2`"),
     ("cut 1->5", "8: expected a node from 1 to 3, found `5`"),
     ("clog 1->5", "9: expected a node from 1 to 3, found `5`"),

@@ -14,7 +14,7 @@ fn text(format: u64, contract: &str, lines: &str) -> String {
 
 #[test]
 fn counts_mean_the_same_in_both_formats() {
-    let first = written(&SAMPLE.replacen("schedule 2", "schedule 1", 1)).unwrap();
+    let first = written(&SAMPLE.replacen("schedule 7", "schedule 1", 1)).unwrap();
     assert_eq!((first.format, first.dialect, first.positions.len()), (1, Dialect::Counts, 0));
     assert_eq!(first.file, parse(SAMPLE, &vocabulary()).unwrap());
 }
@@ -40,9 +40,8 @@ fn messages_decide_the_dialect_before_other_words() {
         (2, "fifo", "timer 1 tick", Dialect::Counts),
         (1, "fifo", "abandon session=1", Dialect::Positions),
         (1, "fifo", "abandon client=1", Dialect::Counts),
-        (1, "clock=drift-5", "timer 1 tick", Dialect::Positions),
-        (1, "clock=drift-5", "abandon session=1\ndeliver 1->2 Accept 1 #2", Dialect::Counts),
-        (2, "clock=drift-5", "abandon session=1", Dialect::Counts),
+        (1, "fifo", "abandon session=1\ndeliver 1->2 Accept 1 #2", Dialect::Counts),
+        (2, "fifo", "abandon session=1", Dialect::Counts),
     ] {
         assert_eq!(written(&text(format, contract, lines)).unwrap().dialect, dialect, "{lines}");
     }

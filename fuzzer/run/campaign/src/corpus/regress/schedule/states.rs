@@ -141,8 +141,8 @@ impl Watcher for States {
 }
 
 /// The note on a guard that has neither states nor a trace hash of this machine.
-pub(super) const UNRECORDED: &str = "its steps fit and pass, but it is from an earlier release and records no states, \
-    so put its bug back once to see that it still fails";
+pub(super) const UNRECORDED: &str = "its steps fit and pass, but it is from an earlier release and \
+    records no states, so put its bug back once to see that it still fails";
 
 pub(super) fn are_recorded(loaded: &Loaded<'_>) -> bool {
     States::take(&mut loaded.file.clone()).is_some()
