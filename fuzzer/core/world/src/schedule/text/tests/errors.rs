@@ -266,7 +266,7 @@ const CHOICES: &[(&str, &str)] = &[
     ("crash 1 at=1 keep=1", "14: expected the end of the line, found `keep=1`"),
     ("crash 1 at=65536", "12: expected a number of disk operations from 0 to 65535, found `65536`"),
     ("disk 1 sync-fail", "8: expected a disk outcome, found `sync-fail` (did you mean `sync-fails`?)"),
-    ("disk 1 sync-fails at=0", "22: expected a position among disk operations from 1 to 75535, found `0`"),
+    ("disk 1 sync-fails at=0", "22: expected a position among disk operations from 1 to 65535, found `0`"),
     ("restart 1 2", "11: expected the end of the line, found `2`"),
     ("cut 1->5", "8: expected a node from 1 to 3, found `5`"),
     ("clog 1->5", "9: expected a node from 1 to 3, found `5`"),
