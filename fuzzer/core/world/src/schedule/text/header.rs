@@ -107,6 +107,24 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
     Ok((header, Body { lines, comments, limits, format, header_lines, spec }))
 }
 
+/// Checks each word of a contract, and returns the contract in plain words.
+fn contract(whole: Word<'_>) -> Result<String, ParseError> {
+    let mut words = Vec::new();
+    for part in whole.parts() {
+        let word = plain(part.text);
+        if word.is_empty() || Contract::default().put(&word).is_none() {
+            let known = Contract::words().map(|(word, _)| word);
+            return Err(part.error("a contract word").near(part.text, known));
+        }
+        words.push(word);
+    }
+    let text = words.join(",");
+    if let Err(ContractError::Contradiction { why, .. }) = Contract::default().overridden(&text) {
+        return Err(whole.error(format!("a contract that does not contradict itself ({why})")));
+    }
+    Ok(text)
+}
+
 /// The longest version. Warnings print it.
 const VERSION_MAX: usize = 64;
 
@@ -167,8 +185,7 @@ fn settings(
         let word = words.need(EXPECTED)?;
         match plain(word.text).as_str() {
             "contract" => {
-                header.contract =
-                    reader.contract(words.need_joined("the contract", &[",", "=", "+", "%"])?)?;
+                header.contract = contract(words.need_joined("the contract", &[",", "=", "+", "%"])?)?;
                 reader.end(words)?;
                 return Ok(words.line().number);
             }
@@ -221,24 +238,6 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Checks each word of a contract, and returns the contract in plain words.
-    fn contract(&self, whole: Word<'_>) -> Result<String, ParseError> {
-        let mut words = Vec::new();
-        for part in whole.parts() {
-            let word = plain(part.text);
-            if word.is_empty() || Contract::default().put(&word).is_none() {
-                let known = Contract::words().map(|(word, _)| word);
-                return Err(part.error("a contract word").near(part.text, known));
-            }
-            words.push(word);
-        }
-        let text = words.join(",");
-        if let Err(ContractError::Contradiction { why, .. }) = Contract::default().overridden(&text) {
-            return Err(whole.error(format!("a contract that does not contradict itself ({why})")));
-        }
-        Ok(text)
-    }
-
     /// Ends a line. Only a comment may follow.
     fn end(&mut self, words: Words<'_>) -> Result<(), ParseError> {
         words.comment()?.map_or(Ok(()), |text| self.keep(words.line(), text))
