@@ -3,7 +3,7 @@
 use super::Answer;
 use crate::machine::Machine;
 use crate::state::descriptors::Object;
-use crate::state::files::{Follow, Mode, Place};
+use crate::state::files::{FileType, Follow, Mode, Place};
 use crate::state::{Errno, State};
 use misrule_abi::{self as abi, Error, FIRST_FD, OnPath};
 use std::ffi::{CString, OsStr};
@@ -52,6 +52,7 @@ impl Machine {
 
 fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> Answer {
     let at = place(state, given)?;
+    let follow = |follows| if follows { Follow::Always } else { Follow::BeforeSlash };
     match call {
         OnPath::Open(flags) if flags & libc::O_TMPFILE == libc::O_TMPFILE => {
             return Err(Error::Code(libc::EOPNOTSUPP));
@@ -59,22 +60,38 @@ fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> An
         OnPath::Open(flags) => {
             let mode = Mode::of(flags);
             let follows = flags & libc::O_NOFOLLOW == 0 && !(mode.creates && mode.is_exclusive);
-            let id =
-                state.open_following(at, mode, if follows { Follow::Always } else { Follow::BeforeSlash })?;
+            let id = state.open_following(at, mode, follow(follows))?;
             return Ok(state.descriptors.add(Object::File(id), flags & libc::O_NONBLOCK != 0));
         }
         OnPath::Status(out) => *out = state.status(at)?,
-        OnPath::LinkStatus(out) => *out = state.link_status(at)?,
-        OnPath::ReadLink(out) => *out = state.read_link(at)?,
-        OnPath::Link { to, follows } => state.link(at, place(state, to)?, follows)?,
-        OnPath::Symlink(target) => state.symlink(target, at)?,
-        OnPath::Absolute(out) => *out = state.absolute(at)?,
+        OnPath::LinkStatus(out) => *out = state.find(at, follow(false)).and_then(|it| state.status_of(it))?,
+        OnPath::ReadLink(out) => {
+            let found = state.walk(at, follow(false))?;
+            *out = state.link_target(&found)?;
+        }
+        OnPath::Link { to, follows } => {
+            let to = place(state, to)?;
+            let inode = state.find(at, follow(follows))?;
+            let to = state.walk(to, Follow::Never)?;
+            state.link_at(inode, &to)?;
+        }
+        OnPath::Symlink([]) => return Err(Error::Code(libc::ENOENT)),
+        OnPath::Symlink(target) => {
+            let found = state.walk(at, Follow::Never)?;
+            state.make_at(&found, FileType::Link, 0o777, target)?;
+        }
+        OnPath::Absolute(out) => {
+            let found = state.walk(at, Follow::Always)?;
+            state.existing(&found)?;
+            *out = state.path_at(&found)?;
+        }
         OnPath::MakeDirectory => state.make_directory(at)?,
         OnPath::Remove { is_directory: true } => state.remove_directory(at)?,
         OnPath::Remove { is_directory: false } => state.remove_file(at)?,
         OnPath::Rename { to, replaces } => state.rename(at, place(state, to)?, replaces)?,
-        OnPath::SetTimes { times, follows } => {
-            state.set_times_at(at, times, if follows { Follow::Always } else { Follow::BeforeSlash })?;
+        OnPath::SetTimes { times: [accessed, modified], follows } => {
+            let inode = state.find(at, follow(follows))?;
+            state.set_times(inode, accessed, modified)?;
         }
         OnPath::Touch => _ = state.status(at)?,
     }

@@ -160,12 +160,6 @@ impl State {
         if let Ok(Object::Socket(id)) = self.descriptors.object(fd) { Some(id) } else { None }
     }
 
-    /// Whether the descriptor is a file that syncs at each write.
-    pub fn syncs_writes(&mut self, fd: Fd) -> bool {
-        let Ok(Object::File(id)) = self.descriptors.object(fd) else { return false };
-        self.mode(id).is_ok_and(|mode| mode.syncs)
-    }
-
     pub(crate) fn close(&mut self, fd: Fd) -> Result<()> {
         let table = &mut self.descriptors;
         let object = table.object(fd)?;

@@ -13,7 +13,7 @@ use std::io::SeekFrom;
 pub struct FileId(u32);
 
 /// The flags of `open`.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct Mode {
     /// `O_RDONLY` or `O_RDWR`.

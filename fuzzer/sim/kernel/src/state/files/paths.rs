@@ -2,9 +2,9 @@
 
 use super::lookup::{Follow, Location, Lookup};
 use super::open::{FileId, Mode};
-use super::tree::{FileType, ROOT};
+use super::tree::{FileType, Inode, ROOT};
 use crate::state::{Result, State, fail};
-use misrule_abi::{NewTime, Status};
+use misrule_abi::Status;
 
 /// A path, relative to an open directory or else to the working directory, which is the root.
 #[derive(Clone, Copy, Debug)]
@@ -18,7 +18,7 @@ pub struct Place<'a> {
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
     /// Follows a path up to its last name.
-    fn walk(&mut self, place: Place<'_>, follow: Follow) -> Result<Location> {
+    pub(crate) fn walk(&mut self, place: Place<'_>, follow: Follow) -> Result<Location> {
         let from = place.at.map_or(Ok(ROOT), |id| self.opened(id).map(|open| open.inode))?;
         match self.tree()?.walk(from, place.path, follow, false, 0)? {
             Lookup::Inside(found) => Ok(found),
@@ -26,60 +26,21 @@ impl State {
         }
     }
 
+    /// The file at a path.
+    pub(crate) fn find(&mut self, place: Place<'_>, follow: Follow) -> Result<Inode> {
+        let found = self.walk(place, follow)?;
+        self.existing(&found)
+    }
+
     /// `stat`.
     pub fn status(&mut self, place: Place<'_>) -> Result<Status> {
-        let found = self.walk(place, Follow::Always)?;
-        let inode = self.existing(&found)?;
+        let inode = self.find(place, Follow::Always)?;
         self.status_of(inode)
-    }
-
-    /// `lstat`.
-    pub fn link_status(&mut self, place: Place<'_>) -> Result<Status> {
-        let found = self.walk(place, Follow::BeforeSlash)?;
-        let inode = self.existing(&found)?;
-        self.status_of(inode)
-    }
-
-    /// `utimensat`.
-    pub fn set_times_at(&mut self, place: Place<'_>, times: [NewTime; 2], follow: Follow) -> Result<()> {
-        let found = self.walk(place, follow)?;
-        let inode = self.existing(&found)?;
-        self.set_times(inode, times[0], times[1])
-    }
-
-    /// `readlink`.
-    pub fn read_link(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
-        let found = self.walk(place, Follow::BeforeSlash)?;
-        self.link_target(&found)
-    }
-
-    /// `linkat`.
-    pub fn link(&mut self, from: Place<'_>, to: Place<'_>, follows: bool) -> Result<()> {
-        let from = self.walk(from, if follows { Follow::Always } else { Follow::BeforeSlash })?;
-        let inode = self.existing(&from)?;
-        let to = self.walk(to, Follow::Never)?;
-        self.link_at(inode, &to)
-    }
-
-    /// `symlink`.
-    pub fn symlink(&mut self, target: &[u8], place: Place<'_>) -> Result<()> {
-        if target.is_empty() {
-            return fail(libc::ENOENT);
-        }
-        let found = self.walk(place, Follow::Never)?;
-        self.make_at(&found, FileType::Link, 0o777, target).map(drop)
     }
 
     /// The permissions of a new file or directory. Some servers insist that only the owner has any.
     fn usual(&self, permissions: u32) -> u32 {
         if self.files.is_for_processes { permissions & 0o700 } else { permissions }
-    }
-
-    /// `realpath`.
-    pub fn absolute(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
-        let found = self.walk(place, Follow::Always)?;
-        self.existing(&found)?;
-        self.path_at(&found)
     }
 
     /// `open`.
@@ -88,7 +49,7 @@ impl State {
     }
 
     /// `open`, which may refuse a symbolic link.
-    pub fn open_following(&mut self, place: Place<'_>, mode: Mode, follow: Follow) -> Result<FileId> {
+    pub(crate) fn open_following(&mut self, place: Place<'_>, mode: Mode, follow: Follow) -> Result<FileId> {
         let found = self.walk(place, follow)?;
         self.open_at(&found, mode, self.usual(0o644))
     }

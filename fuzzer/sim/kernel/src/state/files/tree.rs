@@ -113,10 +113,10 @@ impl Tree {
     /// Adds `/var/tmp` and `/dev/shm`, as of this date.
     pub(super) fn mount_for_processes(&mut self, date: i64) {
         self.link(ROOT, b"tmp", TEMPORARY);
-        let var = self.add(ROOT, b"var", None, Some("%2Fvar".to_owned()));
-        let dev = self.add(ROOT, b"dev", None, Some("%2Fdev".to_owned()));
-        self.add(var, b"tmp", None, Some(VAR_TMP.to_owned()));
-        let shm = self.add(dev, b"shm", None, Some("dev%2Fshm".to_owned()));
+        let var = self.add(ROOT, b"var", "%2Fvar");
+        let dev = self.add(ROOT, b"dev", "%2Fdev");
+        self.add(var, b"tmp", VAR_TMP);
+        let shm = self.add(dev, b"shm", "dev%2Fshm");
         self.items[shm].device = Device::Memory;
         self.given = self.items.len();
         for (inode, item) in self.items.iter_mut().enumerate() {
@@ -195,8 +195,8 @@ impl Tree {
         self.items.len() - 1
     }
 
-    fn add(&mut self, parent: Inode, name: &[u8], file: Option<DiskFile>, id: Option<String>) -> Inode {
-        let inode = self.add_unnamed(file, id);
+    fn add(&mut self, parent: Inode, name: &[u8], id: &str) -> Inode {
+        let inode = self.add_unnamed(None, Some(id.to_owned()));
         self.link(parent, name, inode);
         inode
     }

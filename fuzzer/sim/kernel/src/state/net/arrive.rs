@@ -13,9 +13,7 @@ impl State {
         self.tap(node, &packet);
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
-            (Body::Datagram { .. }, _) if node == self.me => {
-                self.take_datagram(packet);
-            }
+            (Body::Datagram { .. }, _) if node == self.me => self.take_datagram(packet),
             (Body::Datagram { .. }, _) => self.arrive_datagram(packet),
             (Body::Unreachable, _) => self.refuse_datagrams(ends),
             (Body::Connect, known) => {
@@ -92,10 +90,7 @@ impl State {
                 self.net.deadlines.remove(&id);
             }
             (Phase::Connecting, Body::Reset) => self.abort(id, ECONNREFUSED),
-            (Phase::Closed, Body::Accept) => self.transmit(ends, Body::Reset),
-            (Phase::Closed, Body::Data(_)) => {
-                self.transmit(ends, Body::Reset);
-            }
+            (Phase::Closed, Body::Accept | Body::Data(_)) => self.transmit(ends, Body::Reset),
             (Phase::Open, Body::Reset) if stream.has_ended => self.abort(id, EPIPE),
             (Phase::Open, Body::Reset) => self.abort(id, ECONNRESET),
             (Phase::Open, Body::Data(_)) if socket.is_read_shut && socket.is_write_shut => {
