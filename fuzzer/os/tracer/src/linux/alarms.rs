@@ -5,7 +5,7 @@
 use super::attempt::POLL;
 use super::clock::{Clock, Jump, SCRATCH};
 use super::sys::{Registers, SignalInfo, number, with_arguments};
-use super::thread::{Awaited, Id, Next, State};
+use super::thread::{Awaited, Id, Next, State, Thread};
 use super::timeouts::Unit;
 use super::timers::{Timer, TimerId, TimerSignal};
 use super::tracer::{Signals, Tracer};
@@ -157,9 +157,7 @@ impl Tracer {
         id: Id,
         &Access { source, unit, is_absolute, new, old }: &Access,
     ) -> io::Result<i64> {
-        let thread = self.thread(id);
-        let call = thread.call;
-        let tid = thread.tid;
+        let Thread { call, tid, .. } = *self.thread(id);
         let now = self.clock.now();
         let mut setting = None;
         if new != 0 {

@@ -4,7 +4,7 @@ use super::attempt::POLL;
 use super::descriptors::{File, Socket};
 use super::streams::Stream;
 use super::sys::{Registers, Tid, number};
-use super::thread::{Awaited, Id, Next};
+use super::thread::{Awaited, Id, Next, Thread};
 use super::tracer::Tracer;
 use rustix::fs::{getxattr, stat};
 use std::io;
@@ -73,9 +73,7 @@ impl Tracer {
 
     /// Notes which sockets belong together, which Linux does not show.
     pub(super) fn pair_sockets(&mut self, id: Id) -> io::Result<()> {
-        let thread = self.thread(id);
-        let call = thread.call;
-        let tid = thread.tid;
+        let Thread { call, tid, .. } = *self.thread(id);
         let result = self.make(id, &call, false)?;
         if result == 0
             && let [Ok(one), Ok(other)] = tid.read_pair(call.r10)?.map(|end| stat(tid.path_of(end)))
@@ -88,9 +86,7 @@ impl Tracer {
     }
 
     pub(super) fn read(&mut self, id: Id) -> io::Result<()> {
-        let thread = self.thread(id);
-        let call = thread.call;
-        let tid = thread.tid;
+        let Thread { call, tid, .. } = *self.thread(id);
         match self.file(id, call.rdi) {
             File::Own(Stream::Input) if self.streams.has_input() => {
                 self.thread(id).activity.idleness = 0;
@@ -121,9 +117,7 @@ impl Tracer {
     }
 
     pub(super) fn write(&mut self, id: Id) -> io::Result<()> {
-        let thread = self.thread(id);
-        let call = thread.call;
-        let tid = thread.tid;
+        let Thread { call, tid, .. } = *self.thread(id);
         match self.file(id, call.rdi) {
             File::Own(stream @ (Stream::Output | Stream::Log)) => {
                 if stream == Stream::Output {

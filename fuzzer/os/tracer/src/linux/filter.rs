@@ -146,3 +146,16 @@ pub(super) fn for_program(address: u64) -> Vec<u8> {
     rules.add(&[libc::SYS_madvise], Equals { argument: 2, value: libc::MADV_WIPEONFORK }, Fail(libc::EINVAL));
     rules.compile(Allow, address)
 }
+
+/// A filter that a handler can add to a server's, which is to lie at `address`. It stops the calls that can
+/// make a mapping writable, and with `stops_unmapping` also those that take pages out of the page table.
+pub fn mapping_filter(address: u64, stops_unmapping: bool) -> Vec<u8> {
+    let mut rules = Rules::default();
+    let writes = HasAll { argument: 2, flags: libc::PROT_WRITE };
+    rules.add(&[libc::SYS_mprotect, libc::SYS_pkey_mprotect], writes, Stop);
+    if stops_unmapping {
+        rules.add(&[libc::SYS_munmap, libc::SYS_mremap, libc::SYS_madvise], Always, Stop);
+        rules.add(&[libc::SYS_mmap], HasAll { argument: 3, flags: libc::MAP_FIXED }, Stop);
+    }
+    rules.compile(Allow, address)
+}

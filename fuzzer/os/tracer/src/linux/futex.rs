@@ -3,7 +3,7 @@
 use super::maps::Mapping;
 use super::robust;
 use super::sys::{Registers, Tid};
-use super::thread::{Awaited, Id};
+use super::thread::{Awaited, Id, Thread};
 use super::timeouts::Timeout;
 use super::tracer::Tracer;
 use libc::{EAGAIN, EFAULT, EINVAL, ENOSYS, c_int};
@@ -15,10 +15,9 @@ pub(super) fn is_alike(one: u64, other: u64) -> bool {
 
 impl Tracer {
     pub(super) fn futex(&mut self, id: Id) {
-        let thread = self.thread(id);
-        let call @ Registers { rdi: address, rsi, rdx, r10, r8, r9, .. } = thread.call;
-        let tid = thread.tid;
-        let process = thread.process;
+        let Thread {
+            call: call @ Registers { rdi: address, rsi, rdx, r10, r8, r9, .. }, tid, process, ..
+        } = *self.thread(id);
         let operation = rsi as c_int & 0x7f;
         let is_shared = rsi as c_int & libc::FUTEX_PRIVATE_FLAG == 0;
         let has_bits = matches!(operation, libc::FUTEX_WAIT_BITSET | libc::FUTEX_WAKE_BITSET);

@@ -3,7 +3,7 @@
 use super::clock::SCRATCH;
 use super::sys::{Registers, SignalInfo, Tid, argument, number};
 use super::tasks::{CALLER, INIT, OUTER_GROUP};
-use super::thread::Id;
+use super::thread::{Id, Thread};
 use super::tracer::{Signals, Tracer};
 use libc::{c_int, c_long};
 use std::io;
@@ -58,9 +58,7 @@ impl Tracer {
 
     /// Returns false if the call has nothing to do with IDs.
     pub(super) fn call_with_ids(&mut self, id: Id) -> io::Result<bool> {
-        let thread = self.thread(id);
-        let call = thread.call;
-        let process = thread.process;
+        let Thread { call, process, .. } = *self.thread(id);
         let result = match number(&call) {
             libc::SYS_gettid => id,
             libc::SYS_getpid => process,
@@ -159,9 +157,7 @@ impl Tracer {
     /// Handles a call whose argument at `place` is a path. Virtual IDs in a path below `/proc` are
     /// translated.
     fn open(&mut self, id: Id, place: usize) -> io::Result<()> {
-        let thread = self.thread(id);
-        let tid = thread.tid;
-        let mut call = thread.call;
+        let Thread { tid, mut call, .. } = *self.thread(id);
         let path = tid.read_text(*argument(&mut call, place));
         let flags = *argument(&mut call, place + 1) as c_int;
         if number(&call) != libc::SYS_readlink

@@ -11,12 +11,15 @@ pub(super) fn range_of(line: &str) -> Option<Range<u64>> {
 }
 
 /// A line of `/proc/PID/maps`.
-pub(super) struct Mapping {
-    pub(super) range: Range<u64>,
-    /// As in `rw-p`.
+#[derive(Debug)]
+pub struct Mapping {
+    /// Its addresses.
+    pub range: Range<u64>,
     access: String,
-    pub(super) offset: u64,
-    pub(super) inode: u64,
+    /// Where it starts in its file.
+    pub offset: u64,
+    /// The number of that file, or 0.
+    pub inode: u64,
     pub(super) name: String,
 }
 
@@ -33,7 +36,8 @@ impl Mapping {
         Some((mapping.inode, mapping.offset + (address - mapping.range.start)))
     }
 
-    pub(super) fn parse(line: &str) -> Option<Self> {
+    /// `None` if the line has another form.
+    pub fn parse(line: &str) -> Option<Self> {
         let [_range, access, offset, _device, inode, name] = line.splitn(6, ' ').collect::<Vec<_>>()[..]
         else {
             return None;
@@ -47,7 +51,8 @@ impl Mapping {
         })
     }
 
-    pub(super) fn has(&self, access: char) -> bool {
+    /// Whether its permissions, such as `rw-p`, have this letter.
+    pub fn has(&self, access: char) -> bool {
         self.access.contains(access)
     }
 

@@ -59,8 +59,10 @@ mod watch;
 pub use clock::Clock;
 pub use copy::NodeCopy;
 pub use debug::Core;
+pub use filter::mapping_filter;
 pub use handler::{Memory, OnSignal, Outcome, Reason, StoppedThread, Syscall, SyscallHandler};
 pub use limits::Limits;
+pub use maps::Mapping;
 pub use namespace::{Life, Member, Namespace};
 pub use processor::processor_features;
 pub use server_state::Node;
@@ -71,8 +73,7 @@ use copy::Destination;
 use std::io;
 use std::process::Command;
 use std::rc::Rc;
-use std::sync::mpsc::channel;
-use tracer_thread::{Handle, Order, Origin, TracerThread};
+use tracer_thread::{Handle, TracerThread};
 
 /// The first step of a program.
 #[derive(Debug)]
@@ -126,7 +127,8 @@ impl Traced {
         node: Option<Node>,
     ) -> io::Result<Self> {
         let tracer_thread = Rc::new(TracerThread::new()?);
-        let handle = tracer_thread.begin(Origin::Command(command.into(), clock.clone(), identity, node))?;
+        let own_clock = clock.clone();
+        let handle = tracer_thread.run(move |programs| programs.start(command, own_clock, identity, node))?;
         Ok(Self { handle, tracer_thread, clock: clock.clone(), identity, progress: Progress::New })
     }
 
@@ -138,8 +140,9 @@ impl Traced {
     /// names.
     pub fn copy(&self, clock: &Clock, node: Node, shared: &NodeCopy) -> io::Result<Self> {
         let destination = Destination { clock: clock.clone(), node, shared: shared.clone() };
+        let key = self.handle.key;
         Ok(Self {
-            handle: self.tracer_thread.begin(Origin::CopyOf(self.handle.clone(), destination))?,
+            handle: self.tracer_thread.run(move |programs| programs.copy(key, destination))?,
             tracer_thread: Rc::clone(&self.tracer_thread),
             clock: clock.clone(),
             identity: self.identity,
@@ -162,9 +165,8 @@ impl Traced {
     /// # Errors
     /// A process was killed, or is too large.
     pub fn cores(&self) -> io::Result<Vec<Core>> {
-        let (sender, cores) = channel();
-        self.tracer_thread.order(&self.handle, Order::Dump(sender))?;
-        Ok(cores.try_iter().collect())
+        let key = self.handle.key;
+        self.tracer_thread.run(move |programs| programs.cores(key))
     }
 
     /// Runs the program until all its threads are blocked. During a long step, this polls `is_canceled`.
@@ -211,9 +213,10 @@ impl Traced {
     /// cannot be recreated.
     pub fn image(&mut self) -> Option<Image> {
         let Progress::AfterFirstStep(first) = &self.progress else { return None };
+        let key = self.handle.key;
         // Without an image, the caller only starts the program anew.
-        let is_frozen =
-            first.stepped.end.is_none() && self.tracer_thread.order(&self.handle, Order::Freeze).is_ok();
+        let is_frozen = first.stepped.end.is_none()
+            && self.tracer_thread.run(move |programs| programs.take_image(key)).is_ok();
         is_frozen.then(|| Image {
             tracer_thread: Rc::clone(&self.tracer_thread),
             identity: self.identity,
@@ -224,8 +227,12 @@ impl Traced {
 
 impl Drop for Traced {
     fn drop(&mut self) {
-        // This order fails only if the tracer panics while the caller already unwinds.
-        _ = self.tracer_thread.order(&self.handle, Order::Kill);
+        let key = self.handle.key;
+        // This fails only if the tracer panics while the caller already unwinds.
+        _ = self.tracer_thread.run(move |programs| {
+            programs.kill(key);
+            Ok(())
+        });
     }
 }
 
@@ -246,7 +253,8 @@ impl Image {
         if identity != self.identity || clock.reading() != self.first.before || input != self.first.input {
             return None;
         }
-        let handle = self.tracer_thread.begin(Origin::Image(clock.clone())).ok()?;
+        let own_clock = clock.clone();
+        let handle = self.tracer_thread.run(|programs| programs.copy_image(own_clock)).ok()?;
         let progress = Progress::Restored(Rc::clone(&self.first));
         Some(Traced {
             handle,

@@ -12,6 +12,7 @@ use super::sys::{Processors, Tid, allow_cpuid, processor};
 use super::tracer::Tracer;
 use super::watch::{Watch, Watchdog};
 use crate::step::{Identity, Step, Stepped};
+use std::any::Any;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -23,41 +24,21 @@ use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::thread::{self, Builder, JoinHandle, Thread};
 
 /// A program of the tracer thread.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct Handle {
-    key: u64,
+    pub(super) key: u64,
     /// Its first process.
     pub(super) root: Tid,
     watch: Arc<Watch>,
 }
 
-/// How a program begins.
-pub(super) enum Origin {
-    Command(Box<Command>, Clock, Identity, Option<Node>),
-    /// As a copy of the image.
-    Image(Clock),
-    CopyOf(Handle, Destination),
-}
+type Job = Box<dyn FnOnce(&mut Programs) -> Box<dyn Any + Send> + Send>;
+/// What a job returns, or its panic.
+type Answer = thread::Result<Box<dyn Any + Send>>;
 
-/// What to do with a program.
-pub(super) enum Order {
-    Step(Step),
-    Freeze,
-    /// Sends a core file of each process.
-    Dump(Sender<Core>),
-    Kill,
-}
-
-enum Request {
-    Begin(Origin),
-    Order(u64, Order),
-}
-
-/// The program that has begun, or what a step has done.
-type Answer = io::Result<(Option<Handle>, Stepped)>;
-
-struct Caller {
-    thread: Thread,
+struct Request {
+    job: Job,
+    caller: Thread,
     processor: Option<usize>,
 }
 
@@ -81,7 +62,7 @@ struct Program {
 
 /// The state that the tracer thread owns.
 #[derive(Default)]
-struct Programs {
+pub(super) struct Programs {
     running: BTreeMap<u64, Program>,
     last_key: u64,
     frozen: Option<Frozen>,
@@ -106,62 +87,66 @@ impl Programs {
         program
     }
 
-    fn begin(&mut self, origin: Origin) -> io::Result<Handle> {
-        let tracer = match origin {
-            Origin::Command(command, clock, identity, node) => {
-                let tracer = Tracer::start(*command, clock, identity, node)?;
-                trap_cpuid();
-                tracer
-            }
-            Origin::Image(_) if !self.running.is_empty() => return Err(ErrorKind::ResourceBusy.into()),
-            Origin::Image(clock) => {
-                self.frozen.as_ref().ok_or(ErrorKind::NotFound)?.copy(clock, self.processor)?
-            }
-            Origin::CopyOf(original, destination) => {
-                let Program { tracer, survey, .. } = self.program(original.key);
-                let known = survey.take().map_or_else(|| Survey::of(tracer), Ok)?;
-                survey.insert(known).copy(tracer, destination)?
-            }
-        };
+    fn add(&mut self, tracer: Tracer) -> Handle {
         self.last_key += 1;
         let handle = Handle { key: self.last_key, root: tracer.tasks.root, watch: Arc::clone(&tracer.watch) };
         self.running.insert(handle.key, Program { tracer, survey: None, processor: self.processor });
-        Ok(handle)
+        handle
     }
 
-    fn obey(&mut self, key: u64, order: Order) -> io::Result<Stepped> {
-        let Program { tracer, survey, .. } = self.program(key);
-        match order {
-            Order::Step(step) => {
-                *survey = None;
-                // The caller needs its thread-locals back even after a panic, in which the tracer may lose
-                // its handler.
-                let handler = tracer.server.as_ref().and_then(|server| server.handler.clone());
-                let swap_locals = || handler.iter().for_each(|handler| lock(handler).swap_locals());
-                swap_locals();
-                let result = catch_unwind(AssertUnwindSafe(|| tracer.step(step)));
-                swap_locals();
-                return result.unwrap_or_else(|payload| resume_unwind(payload));
-            }
-            Order::Freeze => self.frozen = Some(Frozen::of(tracer)?),
-            Order::Dump(cores) => {
-                for process in tracer.tasks.processes.keys() {
-                    cores.send(Core::of(&tracer.tasks, *process, None)?).expect("the caller waits");
-                }
-            }
-            Order::Kill => {
-                tracer.tasks.kill();
-                self.running.remove(&key);
-            }
+    pub(super) fn start(
+        &mut self,
+        command: Command,
+        clock: Clock,
+        identity: Identity,
+        node: Option<Node>,
+    ) -> io::Result<Handle> {
+        let tracer = Tracer::start(command, clock, identity, node)?;
+        trap_cpuid();
+        Ok(self.add(tracer))
+    }
+
+    pub(super) fn take_image(&mut self, key: u64) -> io::Result<()> {
+        self.frozen = Some(Frozen::of(&mut self.program(key).tracer)?);
+        Ok(())
+    }
+
+    pub(super) fn copy_image(&mut self, clock: Clock) -> io::Result<Handle> {
+        if !self.running.is_empty() {
+            return Err(ErrorKind::ResourceBusy.into());
         }
-        Ok(Stepped::default())
+        let copy = self.frozen.as_ref().ok_or(ErrorKind::NotFound)?.copy(clock, self.processor)?;
+        Ok(self.add(copy))
     }
 
-    fn handle(&mut self, request: Request) -> Answer {
-        Ok(match request {
-            Request::Begin(origin) => (Some(self.begin(origin)?), Stepped::default()),
-            Request::Order(key, order) => (None, self.obey(key, order)?),
-        })
+    pub(super) fn copy(&mut self, key: u64, destination: Destination) -> io::Result<Handle> {
+        let Program { tracer, survey, .. } = self.program(key);
+        let known = survey.take().map_or_else(|| Survey::of(tracer), Ok)?;
+        let copy = survey.insert(known).copy(tracer, destination)?;
+        Ok(self.add(copy))
+    }
+
+    pub(super) fn cores(&mut self, key: u64) -> io::Result<Vec<Core>> {
+        let tasks = &self.program(key).tracer.tasks;
+        tasks.processes.keys().map(|process| Core::of(tasks, *process, None)).collect()
+    }
+
+    pub(super) fn kill(&mut self, key: u64) {
+        self.program(key).tracer.tasks.kill();
+        self.running.remove(&key);
+    }
+
+    fn step(&mut self, key: u64, step: Step) -> io::Result<Stepped> {
+        let Program { tracer, survey, .. } = self.program(key);
+        *survey = None;
+        // The caller needs its thread-locals back even after a panic, in which the tracer may lose its
+        // handler.
+        let handler = tracer.server.as_ref().and_then(|server| server.handler.clone());
+        let swap_locals = || handler.iter().for_each(|handler| lock(handler).swap_locals());
+        swap_locals();
+        let result = catch_unwind(AssertUnwindSafe(|| tracer.step(step)));
+        swap_locals();
+        result.unwrap_or_else(|payload| resume_unwind(payload))
     }
 }
 
@@ -217,9 +202,8 @@ impl Drop for Series {
 /// The caller's handle to the tracer thread.
 #[derive(Debug)]
 pub(super) struct TracerThread {
-    requests: Option<Sender<(Request, Caller)>>,
-    /// An error holds a panic of the tracer.
-    answers: Receiver<thread::Result<Answer>>,
+    requests: Option<Sender<Request>>,
+    answers: Receiver<Answer>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -229,44 +213,49 @@ impl TracerThread {
         let (answer, answers) = channel();
         let thread = Builder::new().name("tracer".to_owned()).spawn(move || {
             let mut programs = Programs::default();
-            while let Some((request, Caller { thread, processor })) = receive(&incoming, thread::park) {
+            while let Some(Request { job, caller, processor }) = receive(&incoming, thread::park) {
                 programs.follow(processor);
                 // After a panic, the thread must still be there to kill its programs.
-                let handled = catch_unwind(AssertUnwindSafe(|| programs.handle(request)));
+                let handled = catch_unwind(AssertUnwindSafe(|| job(&mut programs)));
                 answer.send(handled).expect("the caller joins this thread before it drops the receiver");
-                thread.unpark();
+                caller.unpark();
             }
         })?;
         Ok(Self { requests: Some(requests), answers, thread: Some(thread) })
     }
 
-    /// Sends a request, and stays on this processor while it waits. Between requests, Linux may move the
-    /// caller to an idle processor.
+    /// Runs a job on the tracer thread, and stays on this processor meanwhile. Between jobs, Linux may move
+    /// the caller to an idle processor.
     ///
     /// A panic of the tracer goes on in the caller. As an error, it could be taken for one of the program.
-    fn ask(&self, request: Request, wait: impl FnMut()) -> Answer {
+    fn run_waiting<R: Any + Send>(
+        &self,
+        job: impl FnOnce(&mut Programs) -> io::Result<R> + Send + 'static,
+        wait: impl FnMut(),
+    ) -> io::Result<R> {
         let _pin = (!IS_IN_SERIES.get()).then(Pin::new);
-        let processor = processor();
         let (requests, tracer) = self.requests.as_ref().zip(self.thread.as_ref()).expect("it is not dropped");
-        let caller = Caller { thread: thread::current(), processor };
-        requests.send((request, caller)).expect("the tracer's thread outlives its sender");
+        let request = Request {
+            job: Box::new(|programs| Box::new(job(programs))),
+            caller: thread::current(),
+            processor: processor(),
+        };
+        requests.send(request).expect("the tracer's thread outlives its sender");
         tracer.thread().unpark();
         match receive(&self.answers, wait).expect("the tracer's thread answers each request") {
-            Ok(answer) => answer,
+            Ok(answer) => *answer.downcast().expect("the answer is that of this job"),
             // A second panic would abort the process, and hide the first.
             Err(_) if thread::panicking() => Err(ErrorKind::BrokenPipe.into()),
             Err(payload) => resume_unwind(payload),
         }
     }
 
-    pub(super) fn begin(&self, origin: Origin) -> io::Result<Handle> {
-        let (handle, _) = self.ask(Request::Begin(origin), thread::park)?;
-        Ok(handle.expect("a program has begun"))
-    }
-
-    /// Gives an order that runs none of the program's code.
-    pub(super) fn order(&self, program: &Handle, order: Order) -> io::Result<()> {
-        self.ask(Request::Order(program.key, order), thread::park).map(drop)
+    /// Runs a job that takes no step.
+    pub(super) fn run<R: Any + Send>(
+        &self,
+        job: impl FnOnce(&mut Programs) -> io::Result<R> + Send + 'static,
+    ) -> io::Result<R> {
+        self.run_waiting(job, thread::park)
     }
 
     /// Runs a step, and meanwhile watches for threads that never stop.
@@ -286,7 +275,8 @@ impl TracerThread {
             waits += 1;
             thread::park_timeout(watchdog.interval());
         };
-        self.ask(Request::Order(program.key, Order::Step(step)), wait).map(|(_, stepped)| stepped)
+        let key = program.key;
+        self.run_waiting(move |programs| programs.step(key, step), wait)
     }
 }
 

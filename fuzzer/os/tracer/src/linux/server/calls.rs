@@ -3,7 +3,7 @@
 use crate::linux::ids::SENDS;
 use crate::linux::layout::bytes_of;
 use crate::linux::sys::{Registers, Tid, number};
-use crate::linux::thread::{Id, Next, State};
+use crate::linux::thread::{Id, Next, State, Thread};
 use crate::linux::tracer::Tracer;
 use libc::{EFAULT, EINVAL, EPERM, c_int};
 use std::io;
@@ -15,10 +15,8 @@ const CAPABILITY_VERSIONS: [(u32, usize); 3] = [(0x1998_0330, 12), (0x2007_1026,
 impl Tracer {
     /// Returns false if a server's call is handled like that of any program.
     pub(in crate::linux) fn call_of_server(&mut self, id: Id) -> io::Result<bool> {
-        let thread = self.thread(id);
-        let call @ Registers { rdi, rsi, rdx, r10, r8, .. } = thread.call;
-        let tid = thread.tid;
-        let process = thread.process;
+        let Thread { call: call @ Registers { rdi, rsi, rdx, r10, r8, .. }, tid, process, .. } =
+            *self.thread(id);
         let result = match number(&call) {
             _ if let Some(result) = self.answer_early(id, tid, &call) => result,
             libc::SYS_ptrace => self.trace(id)?,

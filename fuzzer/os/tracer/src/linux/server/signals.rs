@@ -9,7 +9,7 @@ use crate::linux::server_state::NOBODY;
 use crate::linux::signals::{HARMLESS, Masks, bit};
 use crate::linux::sys::{Queue, Registers, SignalInfo, Tid, number};
 use crate::linux::tasks::{CALLER, Change, INIT, Tracing};
-use crate::linux::thread::Id;
+use crate::linux::thread::{Id, Thread};
 use crate::linux::tracer::Tracer;
 use libc::{EINVAL, ESRCH, SI_QUEUE, SI_TKILL, SI_USER, SIGCONT, SIGKILL, SIGSTOP, c_int};
 use rustix::process::Resource;
@@ -36,10 +36,7 @@ fn process_behind(tid: Tid, descriptor: c_int) -> Option<Tid> {
 impl Tracer {
     /// The processes to which the thread's call sends a signal. There is at least one.
     fn receivers(&mut self, id: Id) -> Result<Vec<Member>, c_int> {
-        let thread = self.thread(id);
-        let call = thread.call;
-        let tid = thread.tid;
-        let process = thread.process;
+        let Thread { call, tid, process, .. } = *self.thread(id);
         let namespace = &self.server().namespace;
         let all_with =
             |fits: &dyn Fn(&Member) -> bool| namespace.members().into_iter().filter(fits).collect();
@@ -65,10 +62,8 @@ impl Tracer {
 
     /// `kill` and its relatives.
     pub(super) fn send_in_node(&mut self, id: Id) -> io::Result<()> {
-        let thread = self.thread(id);
-        let call @ Registers { rdi, rsi, rdx, r10, .. } = thread.call;
-        let tid = thread.tid;
-        let from = thread.process;
+        let Thread { call: call @ Registers { rdi, rsi, rdx, r10, .. }, tid, process: from, .. } =
+            *self.thread(id);
         let (signal, info) = match number(&call) {
             libc::SYS_tgkill => (rdx as c_int, 0),
             libc::SYS_rt_tgsigqueueinfo => (rdx as c_int, r10),
