@@ -78,7 +78,7 @@ pub(crate) struct Node {
     /// By role.
     pub(crate) programs: [Option<Running>; Role::Helper(COMMANDS_MAX).slot()],
     pub(crate) machine: Arc<Machine>,
-    pub(crate) locks: misrule_syscalls::Locks,
+    pub(crate) syscalls: misrule_syscalls::NodeState,
     pub(crate) clock: Clock,
     pub(crate) connections: Connections,
     pub(crate) fields: Vec<String>,
@@ -146,10 +146,10 @@ impl NodeStep<'_> {
         let crashes =
             self.execution.diagnostics.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
         let crashes = crashes.map(|(sender, _)| sender.clone());
-        let Node { machine, locks, clock, .. } = &*self.node;
+        let Node { machine, syscalls, clock, .. } = &*self.node;
         let has_two_processors = role == Role::Server && Cluster::has_two_processors(self.cx.seed());
         let command = command_of(program, self.config.node(me), has_two_processors);
-        match Running::start(command, self.config.node(me), machine, locks, clock, identity, crashes) {
+        match Running::start(command, self.config.node(me), machine, syscalls, clock, identity, crashes) {
             Ok(mut running) => {
                 if let Role::Template(_) = role {
                     running.ends = Ends::WithFirst;

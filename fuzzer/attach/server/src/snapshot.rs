@@ -37,7 +37,7 @@ impl Node {
         let mut copy = Self {
             programs: Default::default(),
             machine: self.machine.copy(Box::new(NoRuntime), &|file| shared.file(file))?,
-            locks: self.locks.copy(&clock, &shared),
+            syscalls: self.syscalls.copy(&clock, &shared),
             clock,
             connections: self.connections.clone(),
             fields: self.fields.clone(),
@@ -46,10 +46,10 @@ impl Node {
         use_calendar(&copy.machine, &copy.clock);
         for (place, program) in copy.programs.iter_mut().zip(&self.programs) {
             if let Some(program) = program {
-                *place = Some(program.copy(&copy.machine, &copy.locks, &copy.clock, &shared)?);
+                *place = Some(program.copy(&copy.machine, &copy.syscalls, &copy.clock, &shared)?);
             }
         }
-        copy.locks.finish_copy(&copy.machine);
+        copy.syscalls.finish_copy(&copy.machine);
         *bytes += shared.bytes();
         Ok(copy)
     }

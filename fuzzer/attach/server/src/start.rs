@@ -11,7 +11,7 @@ use crate::probes::Probe;
 use crate::running::Running;
 use misrule_kernel::files::{Mode, Place, Shared};
 use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
-use misrule_syscalls::{DATA, Locks};
+use misrule_syscalls::{DATA, NodeState};
 use misrule_tracer::Clock;
 use misrule_workloads::Reply;
 use misrule_world::{Context, NodeId, bits, machine, mix};
@@ -88,7 +88,7 @@ impl Node {
             starts_at: (!config.only_prepares).then_some(now),
             is_preparing: false,
             may_exit: false,
-            locks: Locks::default(),
+            syscalls: NodeState::default(),
             operator: "",
             status_at: (has_status && !config.only_prepares).then_some(now),
             client_acts_at: None,

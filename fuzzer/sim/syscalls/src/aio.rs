@@ -106,8 +106,7 @@ impl SimulatedSyscalls {
             WRITE_VECTORS => {
                 self.write_with(call, file, number, Buffer::of_vectors(call, start, length)?, at, flags)
             }
-            SYNC => self.fsync(call, number),
-            SYNC_DATA => self.fdatasync(call, number),
+            SYNC | SYNC_DATA => self.sync_file(call, number, operation == SYNC),
             _ => return self.fail_as_unavailable(format!("io_submit with the opcode {operation}"), EINVAL),
         };
         self.complete(call, id, address, &request, result)

@@ -1,6 +1,6 @@
 //! Calls that read or set the attributes of a file.
 
-use crate::arguments::PathArgument;
+use crate::arguments::{InCwd, PathArgument};
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::entry::Entry;
 use crate::layout::{NOBODY, field};
@@ -66,14 +66,6 @@ impl SimulatedSyscalls {
         call.write(out, &layout(status)).and(DONE)
     }
 
-    pub(crate) fn stat(&mut self, call: &mut Call<'_>, path: PathArgument, out: Address) -> Result {
-        self.newfstatat(call, AT_FDCWD, path, out, 0)
-    }
-
-    pub(crate) fn lstat(&mut self, call: &mut Call<'_>, path: PathArgument, out: Address) -> Result {
-        self.newfstatat(call, AT_FDCWD, path, out, AT_SYMLINK_NOFOLLOW)
-    }
-
     pub(crate) fn fstat(&mut self, call: &mut Call<'_>, number: c_int, out: Address) -> Result {
         self.describe(call, self.found_at(call, number), out, status::stat)
     }
@@ -81,30 +73,28 @@ impl SimulatedSyscalls {
     pub(crate) fn newfstatat(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         out: Address,
         flags: c_int,
     ) -> Result {
-        let found = self.follow_with(call, at, path, Intent::Inspect, flags & !HINTS)?;
+        let found = self.follow_with(call, path, Intent::Inspect, flags & !HINTS)?;
         self.describe(call, found, out, status::stat)
     }
 
     pub(crate) fn statx(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         flags: c_int,
         _mask: u32,
         out: Address,
     ) -> Result {
-        let found = self.follow_with(call, at, path, Intent::Inspect, flags & !HINTS)?;
+        let found = self.follow_with(call, path, Intent::Inspect, flags & !HINTS)?;
         self.describe(call, found, out, status::statx)
     }
 
-    pub(crate) fn statfs(&mut self, call: &mut Call<'_>, path: PathArgument, out: Address) -> Result {
-        match self.follow_with(call, AT_FDCWD, path, Intent::Inspect, 0)? {
+    pub(crate) fn statfs(&mut self, call: &mut Call<'_>, InCwd(path): InCwd, out: Address) -> Result {
+        match self.follow_with(call, path, Intent::Inspect, 0)? {
             // The free space of a real disk differs between runs.
             Found::Real(real)
                 if !real.path.starts_with("/proc")
@@ -121,20 +111,9 @@ impl SimulatedSyscalls {
         self.describe(call, self.found_at(call, number), out, |status| status::statfs(status.device))
     }
 
-    pub(crate) fn readlink(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathArgument,
-        out: Address,
-        room: c_int,
-    ) -> Result {
-        self.readlinkat(call, AT_FDCWD, path, out, room)
-    }
-
     pub(crate) fn readlinkat(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         out: Address,
         room: c_int,
@@ -142,8 +121,8 @@ impl SimulatedSyscalls {
         if room <= 0 {
             return fail(EINVAL);
         }
-        let flags = AT_SYMLINK_NOFOLLOW | if at == AT_FDCWD { 0 } else { AT_EMPTY_PATH };
-        let mut target = match self.follow_with(call, at, path, Intent::Inspect, flags)? {
+        let flags = AT_SYMLINK_NOFOLLOW | if path.at == AT_FDCWD { 0 } else { AT_EMPTY_PATH };
+        let mut target = match self.follow_with(call, path, Intent::Inspect, flags)? {
             Found::Own(location) => self.on_files(|state| state.link_target(&location))?,
             Found::Synthetic(_, Entry::Link(target)) => target.into_os_string().into_vec(),
             Found::Synthetic(..) | Found::Open(_) => return fail(EINVAL),
@@ -153,24 +132,9 @@ impl SimulatedSyscalls {
         call.write(out, &target).map(|()| count(target.len()))
     }
 
-    pub(crate) fn access(&mut self, call: &mut Call<'_>, path: PathArgument, wanted: c_int) -> Result {
-        self.faccessat2(call, AT_FDCWD, path, wanted, 0)
-    }
-
-    pub(crate) fn faccessat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        wanted: c_int,
-    ) -> Result {
-        self.faccessat2(call, at, path, wanted, 0)
-    }
-
     pub(crate) fn faccessat2(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         wanted: c_int,
         flags: c_int,
@@ -179,7 +143,7 @@ impl SimulatedSyscalls {
             return fail(EINVAL);
         }
         let intent = if wanted & W_OK == 0 { Intent::Inspect } else { Intent::Change };
-        let location = match self.follow_with(call, at, path, intent, flags & !libc::AT_EACCESS)? {
+        let location = match self.follow_with(call, path, intent, flags & !libc::AT_EACCESS)? {
             Found::Real(real) if wanted & W_OK == 0 || is_sink(&real.path) => return real.leave(call),
             Found::Real(real) if self.is_overlaid_directory(&real.path) => return DONE,
             Found::Real(real) if is_of_terminal(&real.path) => return DONE,
@@ -232,34 +196,18 @@ impl SimulatedSyscalls {
             return self.change(self.found_at(call, number), event, act);
         }
         // A pipe or a socket has no path, and its attributes mean nothing.
-        let path =
-            std::fs::read_link(call.memory.entry(format_args!("fd/{number}"))).or(fail(libc::EBADF))?;
+        let path = std::fs::read_link(call.real_path(number)).or(fail(libc::EBADF))?;
         if path.is_relative() { DONE } else { fail(libc::EROFS) }
-    }
-
-    pub(crate) fn chmod(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
-        self.fchmodat2(call, AT_FDCWD, path, mode, 0)
-    }
-
-    pub(crate) fn fchmodat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        mode: u32,
-    ) -> Result {
-        self.fchmodat2(call, at, path, mode, 0)
     }
 
     pub(crate) fn fchmodat2(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         mode: u32,
         flags: c_int,
     ) -> Result {
-        let found = self.follow_with(call, at, path, Intent::Change, flags)?;
+        let found = self.follow_with(call, path, Intent::Change, flags)?;
         self.change(found, IN_ATTRIB, |state, inode| state.set_permissions(inode, mode))
     }
 
@@ -267,30 +215,15 @@ impl SimulatedSyscalls {
         self.change_open(call, number, IN_ATTRIB, |state, inode| state.set_permissions(inode, mode))
     }
 
-    pub(crate) fn chown(&mut self, call: &mut Call<'_>, path: PathArgument, user: u32, group: u32) -> Result {
-        self.fchownat(call, AT_FDCWD, path, user, group, 0)
-    }
-
-    pub(crate) fn lchown(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathArgument,
-        user: u32,
-        group: u32,
-    ) -> Result {
-        self.fchownat(call, AT_FDCWD, path, user, group, AT_SYMLINK_NOFOLLOW)
-    }
-
     pub(crate) fn fchownat(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         user: u32,
         group: u32,
         flags: c_int,
     ) -> Result {
-        let found = self.follow_with(call, at, path, Intent::Change, flags)?;
+        let found = self.follow_with(call, path, Intent::Change, flags)?;
         self.change(found, event_of_owner(user, group), State::mark_changed)
             .and_then(|_| self.note_owner(user, group))
     }
@@ -309,36 +242,25 @@ impl SimulatedSyscalls {
         if user == 0 { fail(libc::EPERM) } else { DONE }
     }
 
-    pub(crate) fn utime(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {
+    pub(crate) fn utime(&mut self, call: &mut Call<'_>, InCwd(path): InCwd, times: Address) -> Result {
         let times =
             times_at::<libc::time_t>(call, times, |time| time_at(field!(time, libc::timeval, tv_sec), 0))?;
-        self.set_times(call, AT_FDCWD, path, times, 0)
+        self.set_times(call, path, times, 0)
     }
 
-    pub(crate) fn utimes(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {
-        self.futimesat(call, AT_FDCWD, path, times)
-    }
-
-    pub(crate) fn futimesat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        times: Address,
-    ) -> Result {
+    pub(crate) fn futimesat(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {
         let times = times_at::<libc::timeval>(call, times, |time| {
             time_at(
                 field!(time, libc::timeval, tv_sec),
                 field!(time, libc::timeval, tv_usec).saturating_mul(1_000),
             )
         })?;
-        self.set_times(call, at, path, times, 0)
+        self.set_times(call, path, times, 0)
     }
 
     pub(crate) fn utimensat(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         times: Address,
         flags: c_int,
@@ -349,13 +271,12 @@ impl SimulatedSyscalls {
                 libc::UTIME_OMIT => Ok(NewTime::Same),
                 nanoseconds => time_at(field!(time, libc::timespec, tv_sec), nanoseconds),
             })?;
-        if times == [NewTime::Same; 2] { DONE } else { self.set_times(call, at, path, times, flags) }
+        if times == [NewTime::Same; 2] { DONE } else { self.set_times(call, path, times, flags) }
     }
 
     fn set_times(
         &mut self,
         call: &Call<'_>,
-        at: c_int,
         path: PathArgument,
         [accessed, modified]: [NewTime; 2],
         flags: c_int,
@@ -366,10 +287,10 @@ impl SimulatedSyscalls {
             (_, NewTime::Same) => libc::IN_ACCESS,
             _ => IN_ATTRIB,
         };
-        if path.address == 0 && at != AT_FDCWD {
-            return self.change_open(call, at, event, set);
+        if path.address == 0 && path.at != AT_FDCWD {
+            return self.change_open(call, path.at, event, set);
         }
-        let found = self.follow_with(call, at, path, Intent::Change, flags)?;
+        let found = self.follow_with(call, path, Intent::Change, flags)?;
         self.change(found, event, set)
     }
 }

@@ -2,7 +2,7 @@
 
 use libc::{EFAULT, c_int};
 use misrule_abi as abi;
-use misrule_tracer::{Outcome, StoppedThread, Syscall};
+use misrule_tracer::{OnSignal, Outcome, StoppedThread, Syscall};
 use std::io;
 use std::ops::Deref;
 use syscalls::Sysno;
@@ -33,6 +33,8 @@ impl From<abi::Error> for Error {
 pub(crate) type Result<T = Outcome> = std::result::Result<T, Error>;
 
 pub(crate) const DONE: Result = Ok(Outcome::Return(0));
+/// How a call waits that has no timeout.
+pub(crate) const WAIT: Outcome = Outcome::Wait(None, OnSignal::MayRestart);
 
 pub(crate) fn fail<T>(code: c_int) -> Result<T> {
     Err(Error::Code(code))
@@ -79,6 +81,20 @@ impl Call<'_> {
         self.real(Sysno::fcntl, &[number as u64, libc::F_GETFD as u64]).map(drop)
     }
 
+    /// The status flags of a real descriptor.
+    pub(crate) fn status_flags(&mut self, number: c_int) -> Result<c_int> {
+        self.real(Sysno::fcntl, &[number as u64, libc::F_GETFL as u64]).map(|flags| flags as c_int)
+    }
+
+    pub(crate) fn set_status_flags(&mut self, number: c_int, flags: c_int) -> Result<()> {
+        self.real(Sysno::fcntl, &[number as u64, libc::F_SETFL as u64, flags as u64]).map(drop)
+    }
+
+    /// The link in the real `/proc` for one of the caller's descriptors.
+    pub(crate) fn real_path(&self, number: c_int) -> String {
+        self.memory.entry(format_args!("fd/{number}"))
+    }
+
     /// Makes the thread's own call, with these arguments replaced.
     pub(crate) fn real_with(&mut self, changes: &[(usize, u64)]) -> Result<usize> {
         let mut arguments = self.arguments;
@@ -108,16 +124,6 @@ impl Call<'_> {
     /// Copies an argument for a real call into the thread's memory, and returns its address.
     pub(crate) fn put(&self, bytes: &[u8]) -> Result<u64> {
         self.memory.put(bytes).ok_or(Error::Code(libc::ENAMETOOLONG))
-    }
-
-    /// Fills a buffer whose size is at `length`, and leaves the whole size of the value there.
-    pub(crate) fn write_sized(&self, address: Address, length: u64, value: &[u8]) -> Result<()> {
-        if address == 0 {
-            return Ok(());
-        }
-        let room = usize::try_from(c_int::from_le_bytes(self.array(length)?)).or(fail(libc::EINVAL))?;
-        self.write(address, &value[..value.len().min(room)])?;
-        self.write(length, &(value.len() as u32).to_le_bytes())
     }
 
     /// Opens a descriptor of this process in the thread.

@@ -1,5 +1,6 @@
-//! Reads and writes the control messages of a program's `msghdr`.
+//! Reads and writes the addresses and the control messages of a program's `msghdr`.
 
+use crate::arguments::{Input, Output};
 use crate::call::{Address, Call, Result, fail};
 use crate::layout::{self, address_of, field, record};
 use crate::state::SimulatedSyscalls;
@@ -11,6 +12,16 @@ use std::net::SocketAddr;
 
 /// Linux refuses more control data than this (`optmem_max`).
 const CONTROL_MAX: usize = 128 << 10;
+
+/// The address to which the bytes of a `msghdr` send their message.
+pub(crate) fn receiver_in(bytes: &[u8]) -> Input {
+    Input { address: field!(bytes, msghdr, msg_name), length: field!(bytes, msghdr, msg_namelen) }
+}
+
+/// Where the `msghdr` with this address and these bytes wants the address of the sender.
+pub(crate) fn sender_in(header: Address, bytes: &[u8]) -> Output {
+    Output { address: field!(bytes, msghdr, msg_name), length_at: address_of!(header, msghdr, msg_namelen) }
+}
 
 /// The control messages of a `msghdr`.
 pub(crate) fn messages_in(call: &Call<'_>, header: Address) -> Result<Vec<Message>> {

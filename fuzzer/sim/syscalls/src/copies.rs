@@ -1,13 +1,13 @@
 //! Calls that copy from one descriptor to another.
 
-use crate::call::{Address, Call, Error, Result, fail};
+use crate::call::{Address, Call, Error, Result, WAIT, fail};
 use crate::file_state::{LENGTH_MAX, OpenFile};
 use crate::layout::record;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EBADF, EINVAL, POLLOUT, SEEK_SET, c_int};
 use misrule_abi::{Fd, OnDescriptor, OnSocket};
 use misrule_kernel::files::FileType;
-use misrule_tracer::{OnSignal, Outcome};
+use misrule_tracer::Outcome;
 use std::fs::{self, File};
 use std::os::unix::fs::{FileExt, FileTypeExt};
 use syscalls::Sysno as S;
@@ -43,18 +43,14 @@ fn position_at(call: &Call<'_>, address: Address) -> Result<Option<u64>> {
     i64::from_le_bytes(call.array(address)?).try_into().map(Some).or(fail(EINVAL))
 }
 
-pub(crate) fn real_path(call: &Call<'_>, number: c_int) -> String {
-    call.memory.entry(format_args!("fd/{number}"))
-}
-
 /// The tracer takes a program's output at `write`, and does not read the pipes.
 pub(crate) fn is_output(call: &Call<'_>, number: c_int) -> bool {
-    let name = |number| fs::read_link(real_path(call, number)).ok();
+    let name = |number| fs::read_link(call.real_path(number)).ok();
     [libc::STDOUT_FILENO, libc::STDERR_FILENO].map(name).contains(&name(number))
 }
 
 pub(crate) fn is_real_pipe(call: &Call<'_>, number: c_int) -> bool {
-    fs::metadata(real_path(call, number)).is_ok_and(|file| file.file_type().is_fifo())
+    fs::metadata(call.real_path(number)).is_ok_and(|file| file.file_type().is_fifo())
 }
 
 pub(crate) fn is_real_ready(call: &mut Call<'_>, number: c_int, events: i16) -> Result<bool> {
@@ -65,8 +61,7 @@ pub(crate) fn is_real_ready(call: &mut Call<'_>, number: c_int, events: i16) -> 
 
 /// How a call waits for a real descriptor. `None` if it must not.
 pub(crate) fn wait_for_real(call: &mut Call<'_>, number: c_int) -> Result<Option<Outcome>> {
-    let flags = call.real(S::fcntl, &[number as u64, libc::F_GETFL as u64])? as c_int;
-    Ok((flags & libc::O_NONBLOCK == 0).then_some(Outcome::Wait(None, OnSignal::MayRestart)))
+    Ok((call.status_flags(number)? & libc::O_NONBLOCK == 0).then_some(WAIT))
 }
 
 /// A copy to or from a pipe waits only if it has done nothing.
@@ -101,7 +96,7 @@ impl SimulatedSyscalls {
                 if is_output(call, to) {
                     return self.fail_as_unavailable("sendfile to standard output".to_owned(), EINVAL);
                 }
-                let is_socket = fs::metadata(real_path(call, to)).is_ok_and(|it| it.file_type().is_socket());
+                let is_socket = fs::metadata(call.real_path(to)).is_ok_and(|it| it.file_type().is_socket());
                 (if is_socket { Sink::Unix(to) } else { Sink::Real(to) }, wait)
             }
         };
@@ -122,8 +117,8 @@ impl SimulatedSyscalls {
             Some(file) if !file.mode.reads => fail(EBADF),
             Some(file) if file.file_type == FileType::Regular => Ok(Source::Own(file)),
             _ if self.find(call, number).is_some() => fail(EINVAL),
-            _ if fs::metadata(real_path(call, number)).or(fail(EBADF))?.is_file() => {
-                Ok(Source::Real { number, file: File::open(real_path(call, number)).or(fail(EINVAL))? })
+            _ if fs::metadata(call.real_path(number)).or(fail(EBADF))?.is_file() => {
+                Ok(Source::Real { number, file: File::open(call.real_path(number)).or(fail(EINVAL))? })
             }
             _ => self.fail_as_unavailable("sendfile from a device or a pipe".to_owned(), EINVAL),
         }
@@ -145,7 +140,7 @@ impl SimulatedSyscalls {
             (source, _) => {
                 let other = if source.is_some() { to } else { from };
                 let is_file = self.find(call, other).is_none()
-                    && fs::metadata(real_path(call, other)).or(fail(EBADF))?.is_file();
+                    && fs::metadata(call.real_path(other)).or(fail(EBADF))?.is_file();
                 return fail(if is_file { libc::EXDEV } else { EINVAL });
             }
         };

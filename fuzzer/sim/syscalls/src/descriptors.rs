@@ -1,14 +1,12 @@
 //! Closing, copying and the flags of descriptors.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::copies::real_path;
 use crate::identities::{F_GETOWN_EX, F_SETOWN_EX};
 use crate::sockets::SIOCATMARK;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{O_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnDescriptor};
 use misrule_tracer::Outcome;
-use syscalls::Sysno;
 
 /// The second byte of the requests of `ioctl` that concern the network.
 const SOCK_IOC_TYPE: u32 = 0x89;
@@ -17,22 +15,18 @@ const F_CREATED_QUERY: c_int = 1_028;
 
 /// Whether two real descriptors share their status flags, which any kernel can tell.
 fn are_duplicates(call: &mut Call<'_>, one: c_int, other: c_int) -> Result<bool> {
-    let get = |call: &mut Call<'_>, number| call.real(Sysno::fcntl, &[number as u64, libc::F_GETFL as u64]);
-    let set = |call: &mut Call<'_>, flags: usize| {
-        call.real(Sysno::fcntl, &[one as u64, libc::F_SETFL as u64, flags as u64])
-    };
-    let flags = get(call, one)?;
-    if get(call, other)? != flags {
+    let flags = call.status_flags(one)?;
+    if call.status_flags(other)? != flags {
         return Ok(false);
     }
     // The flags of such a descriptor cannot change, and it has no other state than its file.
-    if flags & libc::O_PATH as usize != 0 {
-        let [first, second] = [one, other].map(|number| std::fs::read_link(real_path(call, number)).ok());
+    if flags & libc::O_PATH != 0 {
+        let [first, second] = [one, other].map(|number| std::fs::read_link(call.real_path(number)).ok());
         return Ok(first == second);
     }
-    set(call, flags ^ O_NONBLOCK as usize)?;
-    let seen = get(call, other);
-    set(call, flags)?;
+    call.set_status_flags(one, flags ^ O_NONBLOCK)?;
+    let seen = call.status_flags(other);
+    call.set_status_flags(one, flags)?;
     Ok(seen? != flags)
 }
 
@@ -152,7 +146,7 @@ impl SimulatedSyscalls {
     ) -> Result {
         let asks_for_mark = u64::from(request) == SIOCATMARK;
         if request >> 8 == SOCK_IOC_TYPE && !asks_for_mark {
-            return self.control_network(call, number, request, argument);
+            return self.control_network(call, request, argument);
         }
         let Some((fd, kind)) = self.find(call, number) else { return Ok(Outcome::Pass) };
         match (request.into(), kind) {

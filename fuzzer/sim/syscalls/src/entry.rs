@@ -13,7 +13,6 @@ pub(crate) enum Purpose {
 }
 
 /// What is at such a path.
-#[allow(dead_code, reason = "the calls handle each type of file, whichever of them `/proc` has")]
 pub(crate) enum Entry {
     /// The real machine's file at the same path.
     Real,

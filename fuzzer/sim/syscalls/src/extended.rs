@@ -1,18 +1,38 @@
 //! Extended attributes, as in `xattr(7)`. Only the node's files have any, and only those named `user.*`.
 
-use crate::arguments::PathArgument;
+use crate::arguments::{Argument, InCwd, PathArgument, Registers};
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::layout::field;
 use crate::lookup::{Found, Intent};
 use crate::paths::changed_location;
 use crate::state::SimulatedSyscalls;
-use libc::{AT_FDCWD, ENODATA, ERANGE, XATTR_CREATE, XATTR_REPLACE, c_int};
+use libc::{ENODATA, ERANGE, XATTR_CREATE, XATTR_REPLACE, c_int};
 use misrule_kernel::files::{FileType, Follow};
 use std::collections::BTreeMap;
+use syscalls::Sysno as S;
 
 const NAME_MAX: usize = 255;
 /// The most bytes of one value, and of all names and values of a file.
 const SIZE_MAX: usize = 64 << 10;
+
+/// The file that a call is about. The first letter of the call's name says how it is given.
+#[derive(Clone, Copy)]
+pub(crate) enum Subject {
+    Path(PathArgument, Follow),
+    Open(c_int),
+}
+
+impl Argument for Subject {
+    fn decode(registers: &mut Registers<'_, '_>) -> Result<Self> {
+        Ok(match registers.call.name {
+            S::flistxattr | S::fgetxattr | S::fsetxattr | S::fremovexattr => Self::Open(registers.take()?),
+            S::llistxattr | S::lgetxattr | S::lsetxattr | S::lremovexattr => {
+                Self::Path(registers.take::<InCwd>()?.0, Follow::BeforeSlash)
+            }
+            _ => Self::Path(registers.take::<InCwd>()?.0, Follow::Always),
+        })
+    }
+}
 
 fn read_name(call: &Call<'_>, address: Address) -> Result<Vec<u8>> {
     let name = call.memory.text(address).ok_or(Error::Code(libc::EFAULT))?;
@@ -56,131 +76,61 @@ impl SimulatedSyscalls {
     pub(crate) fn listxattr(
         &mut self,
         call: &mut Call<'_>,
-        path: PathArgument,
+        file: Subject,
         out: Address,
         room: usize,
     ) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
-        self.list_extended(call, &found, out, room)
-    }
-
-    pub(crate) fn llistxattr(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathArgument,
-        out: Address,
-        room: usize,
-    ) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
-        self.list_extended(call, &found, out, room)
-    }
-
-    pub(crate) fn flistxattr(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        out: Address,
-        room: usize,
-    ) -> Result {
-        let found = self.found_open(call, number)?;
-        self.list_extended(call, &found, out, room)
+        let found = self.find_subject(call, file)?;
+        let names: Vec<u8> =
+            self.extended(&found)?.into_keys().flat_map(|name| name.into_iter().chain([0])).collect();
+        give(call, &names, out, room)
     }
 
     pub(crate) fn getxattr(
         &mut self,
         call: &mut Call<'_>,
-        path: PathArgument,
+        file: Subject,
         name: Address,
         out: Address,
         room: usize,
     ) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
-        self.get_extended(call, &found, name, out, room)
-    }
-
-    pub(crate) fn lgetxattr(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathArgument,
-        name: Address,
-        out: Address,
-        room: usize,
-    ) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
-        self.get_extended(call, &found, name, out, room)
-    }
-
-    pub(crate) fn fgetxattr(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        name: Address,
-        out: Address,
-        room: usize,
-    ) -> Result {
-        let found = self.found_open(call, number)?;
-        self.get_extended(call, &found, name, out, room)
+        let found = self.find_subject(call, file)?;
+        give(
+            call,
+            self.extended(&found)?.get(&read_name(call, name)?).ok_or(Error::Code(ENODATA))?,
+            out,
+            room,
+        )
     }
 
     pub(crate) fn setxattr(
         &mut self,
         call: &mut Call<'_>,
-        path: PathArgument,
+        file: Subject,
         name: Address,
         value: Address,
         size: usize,
         flags: c_int,
     ) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        let found = self.find_subject(call, file)?;
         self.change_extended(call, found, name, Some(read_value(call, value, size)?), flags)
     }
 
-    pub(crate) fn lsetxattr(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathArgument,
-        name: Address,
-        value: Address,
-        size: usize,
-        flags: c_int,
-    ) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
-        self.change_extended(call, found, name, Some(read_value(call, value, size)?), flags)
-    }
-
-    pub(crate) fn fsetxattr(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        name: Address,
-        value: Address,
-        size: usize,
-        flags: c_int,
-    ) -> Result {
-        let found = self.found_open(call, number)?;
-        self.change_extended(call, found, name, Some(read_value(call, value, size)?), flags)
-    }
-
-    pub(crate) fn removexattr(&mut self, call: &mut Call<'_>, path: PathArgument, name: Address) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+    pub(crate) fn removexattr(&mut self, call: &mut Call<'_>, file: Subject, name: Address) -> Result {
+        let found = self.find_subject(call, file)?;
         self.change_extended(call, found, name, None, XATTR_REPLACE)
     }
 
-    pub(crate) fn lremovexattr(&mut self, call: &mut Call<'_>, path: PathArgument, name: Address) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
-        self.change_extended(call, found, name, None, XATTR_REPLACE)
-    }
-
-    pub(crate) fn fremovexattr(&mut self, call: &mut Call<'_>, number: c_int, name: Address) -> Result {
-        let found = self.found_open(call, number)?;
-        self.change_extended(call, found, name, None, XATTR_REPLACE)
-    }
-
-    fn found_open(&self, call: &mut Call<'_>, number: c_int) -> Result<Found> {
-        if self.usable_file(call, number)?.is_none() {
-            call.check_open(number)?;
+    fn find_subject(&mut self, call: &mut Call<'_>, file: Subject) -> Result<Found> {
+        match file {
+            Subject::Path(path, follow) => self.follow(call, path, Intent::Inspect, follow),
+            Subject::Open(number) => {
+                if self.usable_file(call, number)?.is_none() {
+                    call.check_open(number)?;
+                }
+                Ok(self.found_at(call, number))
+            }
         }
-        Ok(self.found_at(call, number))
     }
 
     fn extended(&self, found: &Found) -> Result<BTreeMap<Vec<u8>, Vec<u8>>> {
@@ -191,23 +141,6 @@ impl SimulatedSyscalls {
             Found::Real(real) if real.is_missing() => fail(libc::ENOENT),
             Found::Real(_) | Found::Synthetic(..) | Found::Open(_) => Ok(BTreeMap::new()),
         }
-    }
-
-    fn list_extended(&self, call: &Call<'_>, found: &Found, out: Address, room: usize) -> Result {
-        let names: Vec<u8> =
-            self.extended(found)?.into_keys().flat_map(|name| name.into_iter().chain([0])).collect();
-        give(call, &names, out, room)
-    }
-
-    fn get_extended(
-        &self,
-        call: &Call<'_>,
-        found: &Found,
-        name: Address,
-        out: Address,
-        room: usize,
-    ) -> Result {
-        give(call, self.extended(found)?.get(&read_name(call, name)?).ok_or(Error::Code(ENODATA))?, out, room)
     }
 
     /// Sets an attribute, or without a value removes it.

@@ -1,15 +1,13 @@
 //! Calls that wait for a named pipe.
 
 use crate::buffer::Buffer;
-use crate::call::{Call, Error, Result, count, fail};
+use crate::call::{Call, Error, Result, WAIT, count, fail};
 use crate::file_state::{OpenFile, Waiting};
 use crate::state::SimulatedSyscalls;
 use libc::{EAGAIN, EPIPE, c_int};
 use misrule_kernel::files::FileId;
-use misrule_tracer::{OnSignal, Outcome};
+use misrule_tracer::Outcome;
 use syscalls::Sysno as S;
-
-const WAIT: Outcome = Outcome::Wait(None, OnSignal::MayRestart);
 
 impl SimulatedSyscalls {
     pub(crate) fn open_fifo(&mut self, call: &mut Call<'_>, id: FileId, flags: c_int) -> Result {

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 pub(crate) const LENGTH_MAX: u64 = (16 << 40) - 4_096;
 
 /// A file of the node that the caller has open, as it is during one call.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct OpenFile {
     pub(crate) fd: Fd,
     pub(crate) id: FileId,

@@ -195,21 +195,13 @@ impl SimulatedSyscalls {
         Ok(count(*position))
     }
 
-    pub(crate) fn fsync(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
-        self.sync_file(call, number, true)
-    }
-
-    pub(crate) fn fdatasync(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
-        self.sync_file(call, number, false)
-    }
-
-    fn sync_file(&self, call: &Call<'_>, number: c_int, with_metadata: bool) -> Result {
+    pub(crate) fn sync_file(&self, call: &Call<'_>, number: c_int, with_metadata: bool) -> Result {
         let Some(file) = self.usable_file(call, number)?.filter(|file| file.file_type != FileType::Fifo)
         else {
             let directory = match self.find(call, number) {
                 Some((fd, Kind::Synthetic)) => Some(self.open[&fd].listing.path.clone()),
                 Some(_) => None,
-                None => std::fs::read_link(call.memory.entry(format_args!("fd/{number}"))).ok(),
+                None => std::fs::read_link(call.real_path(number)).ok(),
             };
             let synced = directory.and_then(|directory| self.sync_overlaid(&directory));
             return synced.map_or_else(|| self.not_a_file(call, number, EINVAL), |synced| synced.and(DONE));

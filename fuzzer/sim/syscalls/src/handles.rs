@@ -22,7 +22,6 @@ impl SimulatedSyscalls {
     pub(crate) fn name_to_handle_at(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         handle: Address,
         mount: Address,
@@ -33,7 +32,7 @@ impl SimulatedSyscalls {
             return fail(EINVAL);
         }
         let stays = if flags & AT_SYMLINK_FOLLOW == 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
-        let status = match self.follow_with(call, at, path, Intent::Inspect, flags & AT_EMPTY_PATH | stays)? {
+        let status = match self.follow_with(call, path, Intent::Inspect, flags & AT_EMPTY_PATH | stays)? {
             Found::Own(location) => self.status_at(&location)?,
             Found::Synthetic(path, entry) if flags & AT_HANDLE_FID != 0 => {
                 status::synthetic(&path, entry.file_type())

@@ -1,8 +1,8 @@
 //! The calls of `inotify(7)`. The node's kernel keeps the watches and their events.
 
-use crate::arguments::PathArgument;
+use crate::arguments::InCwd;
 use crate::buffer::Buffer;
-use crate::call::{Call, DONE, Error, Result, count, fail};
+use crate::call::{Call, DONE, Error, Result, WAIT, count, fail};
 use crate::entry::Entry;
 use crate::lookup::{Found, Intent};
 use crate::state::{Kind, SimulatedSyscalls};
@@ -10,7 +10,6 @@ use libc::{EINVAL, ENOTDIR, IN_MASK_ADD, IN_MASK_CREATE, c_int};
 use misrule_abi::Fd;
 use misrule_kernel::State;
 use misrule_kernel::files::{FileType, Follow, Location, Watched};
-use misrule_tracer::{OnSignal, Outcome};
 use std::os::unix::ffi::OsStringExt;
 use std::path::PathBuf;
 
@@ -18,10 +17,6 @@ use std::path::PathBuf;
 const KNOWN: u32 = 0xf700_efff;
 
 impl SimulatedSyscalls {
-    pub(crate) fn inotify_init(&mut self, call: &mut Call<'_>) -> Result {
-        self.inotify_init1(call, 0)
-    }
-
     pub(crate) fn inotify_init1(&mut self, call: &mut Call<'_>, flags: c_int) -> Result {
         if flags & !(libc::IN_CLOEXEC | libc::IN_NONBLOCK) != 0 {
             return fail(EINVAL);
@@ -40,7 +35,7 @@ impl SimulatedSyscalls {
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
-        path: PathArgument,
+        InCwd(path): InCwd,
         mask: u32,
     ) -> Result {
         let both = IN_MASK_ADD | IN_MASK_CREATE;
@@ -49,7 +44,7 @@ impl SimulatedSyscalls {
         }
         let fd = self.watcher(call, number)?;
         let follow = if mask & libc::IN_DONT_FOLLOW == 0 { Follow::Always } else { Follow::BeforeSlash };
-        let (file, is_directory) = match self.follow(call, libc::AT_FDCWD, path, Intent::Inspect, follow)? {
+        let (file, is_directory) = match self.follow(call, path, Intent::Inspect, follow)? {
             Found::Own(location) => self.watched_own(&location)?,
             Found::Real(real) if real.is_missing() => return fail(libc::ENOENT),
             Found::Real(real) => {
@@ -93,9 +88,7 @@ impl SimulatedSyscalls {
     pub(crate) fn read_events(&self, call: &Call<'_>, fd: Fd, buffer: &Buffer) -> Result {
         match self.on_files(|state| state.read_events(fd, buffer.len())) {
             Ok(bytes) => buffer.scatter(call, &bytes).map(|()| count(bytes.len())),
-            Err(Error::Code(libc::EAGAIN)) if self.open[&fd].blocks => {
-                Ok(Outcome::Wait(None, OnSignal::MayRestart))
-            }
+            Err(Error::Code(libc::EAGAIN)) if self.open[&fd].blocks => Ok(WAIT),
             Err(error) => Err(error),
         }
     }

@@ -84,13 +84,7 @@ impl SimulatedSyscalls {
     }
 
     /// An `ioctl` about the network, by which any socket could ask for the real machine's devices.
-    pub(crate) fn control_network(
-        &mut self,
-        call: &mut Call<'_>,
-        _number: c_int,
-        request: u32,
-        argument: Address,
-    ) -> Result {
+    pub(crate) fn control_network(&mut self, call: &mut Call<'_>, request: u32, argument: Address) -> Result {
         let request = u64::from(request);
         if request == libc::SIOCGIFCONF {
             return self.list_interfaces(call, argument);

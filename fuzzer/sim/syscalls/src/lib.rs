@@ -77,7 +77,7 @@ mod transfer;
 mod unix;
 mod validity;
 
-pub use node::{NodeState, NodeState as Locks};
+pub use node::NodeState;
 pub use site::overlays::Overlays;
-pub use site::{OUTBOX, OUTBOX_DIRECTORY, Site};
-pub use state::{DATA, SimulatedSyscalls};
+pub use site::{DATA, OUTBOX, OUTBOX_DIRECTORY, Site};
+pub use state::SimulatedSyscalls;

@@ -1,13 +1,12 @@
 //! Calls that lock files. The locks of `flock` and those of `fcntl` do not see each other.
 
-use crate::call::{Address, Call, DONE, Error, Result, fail};
+use crate::call::{Address, Call, DONE, Error, Result, WAIT, fail};
 use crate::file_state::{OpenFile, Waiting};
 use crate::layout::{address_of, field, record};
 use crate::locks::{ENDLESS, Lock, Owner};
 use crate::state::SimulatedSyscalls;
 use libc::{EAGAIN, EBADF, EINVAL, F_RDLCK, F_UNLCK, F_WRLCK, LOCK_NB, c_int};
 use misrule_abi::OnDescriptor;
-use misrule_tracer::{OnSignal, Outcome};
 use std::ops::Range;
 
 /// Answers `F_GETLK`.
@@ -106,7 +105,7 @@ impl SimulatedSyscalls {
         }
         locks.waiting.insert(call.thread, wanted);
         self.files.waiting.insert(call.thread, Waiting { process: call.process, fifo: None });
-        Ok(Outcome::Wait(None, OnSignal::MayRestart))
+        Ok(WAIT)
     }
 
     fn wake_lockers(&self, file: OpenFile) {

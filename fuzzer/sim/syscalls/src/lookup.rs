@@ -4,7 +4,8 @@ use crate::arguments::PathArgument;
 use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::{Entry, Purpose};
 use crate::host_tmp::{TEMPORARY, top};
-use crate::state::{DATA, Kind, SimulatedSyscalls};
+use crate::site::DATA;
+use crate::state::{Kind, SimulatedSyscalls};
 use crate::terminals;
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, ENOENT, c_int};
 use misrule_abi::Fd;
@@ -156,17 +157,14 @@ impl SimulatedSyscalls {
             }
             Some((fd, Kind::Synthetic)) => Start::Path(self.opened(fd).listing.path.clone()),
             Some((fd, _)) => Start::Own(self.open_file(fd).ok_or(Error::Code(libc::ENOTDIR))?.inode),
-            None => {
-                let link = call.memory.entry(format_args!("fd/{at}"));
-                Start::Path(fs::read_link(link).or(fail(libc::EBADF))?)
-            }
+            None => Start::Path(fs::read_link(call.real_path(at)).or(fail(libc::EBADF))?),
         })
     }
 
     /// Fails if `at` is a real descriptor, and no directory.
     fn check_start(&self, call: &Call<'_>, at: c_int) -> Result<()> {
         let is_real = at != AT_FDCWD && self.find(call, at).is_none();
-        if is_real && !Path::new(&call.memory.entry(format_args!("fd/{at}"))).is_dir() {
+        if is_real && !Path::new(&call.real_path(at)).is_dir() {
             return fail(libc::ENOTDIR);
         }
         Ok(())
@@ -196,23 +194,20 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Follows a path from the directory `at`.
     pub(crate) fn follow(
         &mut self,
         call: &Call<'_>,
-        at: c_int,
         path: PathArgument,
         intent: Intent,
         follow: Follow,
     ) -> Result<Found> {
-        self.resolve(call, at, &read_path(call, path)?, Some(path.position), intent, follow)
+        self.resolve(call, path.at, &read_path(call, path)?, Some(path.position), intent, follow)
     }
 
     /// Like `follow`, for a call that takes `AT_SYMLINK_NOFOLLOW` and `AT_EMPTY_PATH`.
     pub(crate) fn follow_with(
         &mut self,
         call: &Call<'_>,
-        at: c_int,
         path: PathArgument,
         intent: Intent,
         flags: c_int,
@@ -222,13 +217,13 @@ impl SimulatedSyscalls {
         }
         let mut given = read_path(call, path)?;
         if given.as_os_str().is_empty() && flags & AT_EMPTY_PATH != 0 {
-            if at != AT_FDCWD {
-                return Ok(self.found_at(call, at));
+            if path.at != AT_FDCWD {
+                return Ok(self.found_at(call, path.at));
             }
             given.push(".");
         }
         let follow = if flags & AT_SYMLINK_NOFOLLOW == 0 { Follow::Always } else { Follow::BeforeSlash };
-        self.resolve(call, at, &given, Some(path.position), intent, follow)
+        self.resolve(call, path.at, &given, Some(path.position), intent, follow)
     }
 
     /// `position` is that of the path among the arguments.

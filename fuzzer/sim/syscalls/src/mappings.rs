@@ -7,7 +7,7 @@ use crate::state::SimulatedSyscalls;
 use libc::c_int;
 use misrule_abi::OnDescriptor;
 use misrule_kernel::files::{FileType, Mapper, Region};
-use misrule_tracer::Outcome;
+use misrule_tracer::{Mapping, Outcome};
 use misrule_world::PAGE;
 use std::fs::{self, File};
 use std::ops::Range;
@@ -30,18 +30,11 @@ fn overlap(one: &Range<u64>, other: &Range<u64>) -> Range<u64> {
 /// The caller's shared mappings of files in memory, or only the writable ones.
 fn regions(call: &Call<'_>, only_writable: bool) -> Result<Vec<Region>> {
     let maps = fs::read(call.memory.entry("maps")).map_err(Error::Lost)?;
-    let hex = |text| u64::from_str_radix(text, 16).ok();
     let maps = String::from_utf8_lossy(&maps);
-    let regions = maps.lines().filter(|line| line.ends_with("/memfd:mapped (deleted)")).filter_map(|line| {
-        let [range, access, offset, _device, inode, ..] = line.split(' ').collect::<Vec<_>>()[..] else {
-            return None;
-        };
-        let (start, end) = range.split_once('-')?;
-        let region =
-            Region { addresses: hex(start)?..hex(end)?, offset: hex(offset)?, copy: inode.parse().ok()? };
-        (access.ends_with('s') && (!only_writable || access.contains('w'))).then_some(region)
-    });
-    Ok(regions.collect())
+    let copies =
+        maps.lines().filter(|line| line.ends_with("/memfd:mapped (deleted)")).filter_map(Mapping::parse);
+    let shared = copies.filter(|it| it.has('s') && (!only_writable || it.has('w')));
+    Ok(shared.map(|it| Region { addresses: it.range, offset: it.offset, copy: it.inode }).collect())
 }
 
 impl SimulatedSyscalls {

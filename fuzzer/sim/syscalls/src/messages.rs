@@ -1,13 +1,14 @@
 //! Calls that send and receive on sockets.
 
+use crate::arguments::{Input, Output};
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::control::{refusal_by, write_messages};
+use crate::control::{receiver_in, refusal_by, sender_in, write_messages};
 use crate::layout::{self, address_of, field};
 use crate::netlink;
 use crate::passing::has_control;
 use crate::resolver::is_query;
-use crate::sockets::{Socket, address_at};
+use crate::sockets::Socket;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_OOB, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
 use misrule_abi::{Fd, OnSocket};
@@ -24,30 +25,26 @@ struct Message {
     direction: Direction,
 }
 
-/// `to` and `from` are the address of a `sockaddr`, or 0.
+/// The address of the peer, which may be absent.
 #[derive(Clone, Copy)]
 enum Direction {
-    Send { to: Address, length: u32 },
-    Receive { from: Address, length_at: Address, header: Option<Address> },
+    Send(Input),
+    Receive { from: Output, header: Option<Address> },
 }
 
 impl Message {
     fn to_send(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
         let bytes = read_header(call, header)?;
-        let direction = Direction::Send {
-            to: field!(bytes, msghdr, msg_name),
-            length: field!(bytes, msghdr, msg_namelen),
-        };
-        Ok(Self { buffer: Self::buffer(call, &bytes)?, flags, direction })
+        Ok(Self {
+            buffer: Self::buffer(call, &bytes)?,
+            flags,
+            direction: Direction::Send(receiver_in(&bytes)),
+        })
     }
 
     fn to_receive(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
         let bytes = read_header(call, header)?;
-        let direction = Direction::Receive {
-            from: field!(bytes, msghdr, msg_name),
-            length_at: address_of!(header, msghdr, msg_namelen),
-            header: Some(header),
-        };
+        let direction = Direction::Receive { from: sender_in(header, &bytes), header: Some(header) };
         Ok(Self { buffer: Self::buffer(call, &bytes)?, flags, direction })
     }
 
@@ -73,19 +70,16 @@ impl SimulatedSyscalls {
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
-        bytes: Address,
-        size: usize,
+        buffer: Buffer,
         flags: c_int,
-        to: Address,
-        length: u32,
+        to: Input,
     ) -> Result {
-        let message =
-            Message { buffer: Buffer::at(bytes, size), flags, direction: Direction::Send { to, length } };
-        let is_too_long = to != 0 && length as usize > size_of::<libc::sockaddr_storage>();
+        let message = Message { buffer, flags, direction: Direction::Send(to) };
+        let is_too_long = to.address != 0 && to.length as usize > size_of::<libc::sockaddr_storage>();
         match self.find_socket(call, number)? {
             Socket::Internet(_) if is_too_long => fail(libc::EINVAL),
             Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
-            Socket::Unix => self.sendto_unix(call, to, length),
+            Socket::Unix => self.sendto_unix(call, to),
         }
     }
 
@@ -112,18 +106,16 @@ impl SimulatedSyscalls {
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
-        out: Address,
-        size: usize,
+        buffer: Buffer,
         flags: c_int,
-        from: Address,
-        length_at: Address,
+        from: Output,
     ) -> Result {
-        let direction = Direction::Receive { from, length_at, header: None };
-        let message = Message { buffer: Buffer::at(out, size), flags, direction };
+        let direction = Direction::Receive { from, header: None };
+        let message = Message { buffer, flags, direction };
         match self.find_socket(call, number)? {
             Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
             Socket::Unix if flags & MSG_WAITALL != 0 => Ok(Outcome::Unhandled),
-            Socket::Unix => self.receive_unix(call, from, length_at),
+            Socket::Unix => self.receive_unix(call, from),
         }
     }
 
@@ -147,22 +139,22 @@ impl SimulatedSyscalls {
         if buffer.len() == 0 {
             return DONE;
         }
-        let direction = Direction::Receive { from: 0, length_at: 0, header: None };
+        let direction = Direction::Receive { from: Output::default(), header: None };
         self.exchange(call, fd, Message { buffer, flags: 0, direction })
     }
 
     /// `write` and `writev`.
     pub(crate) fn write_socket(&mut self, call: &mut Call<'_>, fd: Fd, buffer: Buffer) -> Result {
-        self.exchange(call, fd, Message { buffer, flags: 0, direction: Direction::Send { to: 0, length: 0 } })
+        self.exchange(call, fd, Message { buffer, flags: 0, direction: Direction::Send(Input::default()) })
     }
 
     /// A socket that blocks sends all its bytes, and may wait several times for that.
     fn exchange(&mut self, call: &mut Call<'_>, fd: Fd, mut message: Message) -> Result {
-        let sends = matches!(message.direction, Direction::Send { .. });
-        if let Direction::Receive { from, length_at, header } = message.direction
+        let sends = matches!(message.direction, Direction::Send(_));
+        if let Direction::Receive { from, header } = message.direction
             && message.flags & libc::MSG_ERRQUEUE != 0
         {
-            return self.receive_error(call, fd, from, length_at, header);
+            return self.receive_error(call, fd, from, header);
         }
         // UDP has no urgent data.
         if message.flags & MSG_OOB != 0 {
@@ -179,10 +171,8 @@ impl SimulatedSyscalls {
         message.buffer.skip(done);
         let error = loop {
             let result = match message.direction {
-                Direction::Send { to, length } => self.send(call, fd, &message, to, length),
-                Direction::Receive { from, length_at, header } => {
-                    self.receive(call, fd, &message, from, length_at, header)
-                }
+                Direction::Send(to) => self.send(call, fd, &message, to),
+                Direction::Receive { from, header } => self.receive(call, fd, &message, from, header),
             };
             match result {
                 Ok((more, true)) if more > 0 && more < message.buffer.len() => {
@@ -244,17 +234,10 @@ impl SimulatedSyscalls {
     }
 
     /// Reads the queue of errors, which never waits. An entry lacks the bytes of its datagram.
-    fn receive_error(
-        &self,
-        call: &Call<'_>,
-        fd: Fd,
-        from: Address,
-        length_at: Address,
-        header: Option<Address>,
-    ) -> Result {
+    fn receive_error(&self, call: &Call<'_>, fd: Fd, from: Output, header: Option<Address>) -> Result {
         let peer =
             self.machine.with(|state| state.take_refusal(state.socket_of(fd)?)).ok_or(Error::Code(EAGAIN))?;
-        call.write_sized(from, length_at, &layout::of_address(Some(peer)))?;
+        from.write(call, &layout::of_address(Some(peer)))?;
         if let Some(header) = header {
             let cut = if write_messages(call, header, &[refusal_by(peer)])? { 0 } else { libc::MSG_CTRUNC };
             call.write(address_of!(header, msghdr, msg_flags), &(libc::MSG_ERRQUEUE | cut).to_le_bytes())?;
@@ -263,14 +246,7 @@ impl SimulatedSyscalls {
     }
 
     /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
-    fn send(
-        &mut self,
-        call: &Call<'_>,
-        fd: Fd,
-        message: &Message,
-        to: Address,
-        length: u32,
-    ) -> Result<(usize, bool)> {
+    fn send(&mut self, call: &Call<'_>, fd: Fd, message: &Message, to: Input) -> Result<(usize, bool)> {
         let bytes = &message.buffer.gather(call)?;
         if self.open[&fd].kind == Kind::Netlink {
             return Ok((self.answer_netlink(call, fd, bytes)?, false));
@@ -278,13 +254,13 @@ impl SimulatedSyscalls {
         if message.flags & libc::MSG_MORE != 0 && !self.is_stream(fd) {
             return Err(Error::Unsupported("`MSG_MORE` on UDP"));
         }
-        let to = match (to, length) {
-            (0, _) | (_, 0) => None,
+        let to = if to.is_absent() {
+            None
+        } else if self.is_stream(fd) && message.flags & libc::MSG_FASTOPEN == 0 {
             // TCP ignores the address, whatever its family.
-            _ if self.is_stream(fd) && message.flags & libc::MSG_FASTOPEN == 0 => {
-                call.bytes(to, length as usize).map(|_| None)?
-            }
-            _ => Some(address_at(call, to, length)?),
+            call.bytes(to.address, to.length as usize).map(|_| None)?
+        } else {
+            Some(layout::address(&to.read(call)?)?)
         };
         if message.flags & MSG_OOB != 0 {
             return Ok((self.send_urgent(fd, bytes)?, self.open[&fd].blocks));
@@ -301,8 +277,7 @@ impl SimulatedSyscalls {
         call: &Call<'_>,
         fd: Fd,
         message: &Message,
-        sender_at: Address,
-        length_at: Address,
+        sender_at: Output,
         header: Option<Address>,
     ) -> Result<(usize, bool)> {
         let mut out = vec![0; message.buffer.len().min(RECEIVED_MAX)];
@@ -317,7 +292,7 @@ impl SimulatedSyscalls {
         }
         let sender =
             if self.open[&fd].kind == Kind::Netlink { netlink::address(0) } else { layout::of_address(from) };
-        call.write_sized(sender_at, length_at, &sender)?;
+        sender_at.write(call, &sender)?;
         if let Some(header) = header {
             let mut flags = if out.len() < whole { MSG_TRUNC } else { 0 };
             if !write_messages(call, header, &reports)? {

@@ -38,7 +38,6 @@ impl SimulatedSyscalls {
     pub(crate) fn openat2(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         how: Address,
         size: usize,
@@ -58,15 +57,14 @@ impl SimulatedSyscalls {
             return self.fail_as_unavailable("openat2".to_owned(), libc::ENOSYS);
         }
         if resolve != 0 {
-            return self.open_restricted(call, at, path, flags, mode as u32, resolve);
+            return self.open_restricted(call, path, flags, mode as u32, resolve);
         }
-        self.openat(call, at, path, flags, mode as u32)
+        self.openat(call, path, flags, mode as u32)
     }
 
     fn open_restricted(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         flags: c_int,
         mode: u32,
@@ -82,7 +80,7 @@ impl SimulatedSyscalls {
         let is_exclusive = flags & (libc::O_CREAT | libc::O_EXCL) == libc::O_CREAT | libc::O_EXCL;
         let ends_in_slash = [&b"/"[..], b"/."].iter().any(|end| given.as_os_str().as_bytes().ends_with(end));
         let follows = ends_in_slash || flags & libc::O_NOFOLLOW == 0 && !is_exclusive;
-        let mut whole = self.walk_restricted(call, at, &given, resolve, follows)?;
+        let mut whole = self.walk_restricted(call, path.at, &given, resolve, follows)?;
         if ends_in_slash {
             whole.push("");
         }
@@ -91,7 +89,7 @@ impl SimulatedSyscalls {
         let arguments = [AT_FDCWD as u64, address, flags as u64, mode.into(), 0, 0];
         let syscall = Syscall { arguments, ..call.syscall };
         let plain = &mut Call { name: Sysno::openat, syscall, tracee: call.tracee };
-        match self.openat(plain, AT_FDCWD, PathArgument { address, ..path }, flags, mode)? {
+        match self.openat(plain, PathArgument { at: AT_FDCWD, address, ..path }, flags, mode)? {
             Outcome::Pass | Outcome::Unhandled => plain.real_with(&[]).map(count),
             outcome => Ok(outcome),
         }

@@ -9,8 +9,7 @@ use crate::state::{Kind, Listing, SimulatedSyscalls};
 use crate::status;
 use crate::terminals::is_of_terminal;
 use libc::{
-    AT_FDCWD, EINVAL, O_ACCMODE, O_CLOEXEC, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_PATH, O_TMPFILE,
-    O_TRUNC, c_int,
+    EINVAL, O_ACCMODE, O_CLOEXEC, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_PATH, O_TMPFILE, O_TRUNC, c_int,
 };
 use misrule_abi::{self as abi, Fd};
 use misrule_kernel::Errno;
@@ -42,24 +41,9 @@ pub(crate) fn is_sink(path: &Path) -> bool {
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn open(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathArgument,
-        flags: c_int,
-        mode: u32,
-    ) -> Result {
-        self.openat(call, AT_FDCWD, path, flags, mode)
-    }
-
-    pub(crate) fn creat(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
-        self.openat(call, AT_FDCWD, path, O_CREAT | libc::O_WRONLY | O_TRUNC, mode)
-    }
-
     pub(crate) fn openat(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         flags: c_int,
         mode: u32,
@@ -86,8 +70,8 @@ impl SimulatedSyscalls {
         // `flock(1)` opens its file with `O_CREAT`, which does nothing to a file that exists.
         let may_only_read = flags & (O_ACCMODE | O_CREAT | O_EXCL | O_TRUNC) == O_CREAT;
         let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0
-            || may_only_read && self.is_fixed_file(call, at, path, follow);
-        match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
+            || may_only_read && self.is_fixed_file(call, path, follow);
+        match self.follow(call, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
             Found::Own(location) => self.open_own(call, &location, flags, mode),
             Found::Synthetic(path, _) | Found::Real(RealPath { path, .. }) if is_of_terminal(&path) => {
                 self.open_terminal(call, &path, flags)
@@ -96,7 +80,7 @@ impl SimulatedSyscalls {
             Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
             Found::Real(real) => match descriptor_at(call, &real.path) {
                 Some((number, rest)) if rest.as_os_str().is_empty() => self.reopen(call, number, flags),
-                _ if only_reads && has(O_CREAT) => self.open_existing(call, at, path, &real, flags),
+                _ if only_reads && has(O_CREAT) => self.open_existing(call, path, &real, flags),
                 _ if only_reads || is_sink(&real.path) => real.leave(call),
                 _ if self.site.has_outbox && real.path == *OUTBOX => {
                     self.has_opened_outbox = true;
@@ -115,22 +99,21 @@ impl SimulatedSyscalls {
     fn open_existing(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         real: &RealPath,
         flags: c_int,
     ) -> Result {
         let address =
             if real.rewritten.is_some() { call.put(real.path.as_os_str().as_bytes())? } else { path.address };
-        match call.real(S::openat, &[at as u64, address, (flags & !O_CREAT) as u64, 0]) {
+        match call.real(S::openat, &[path.at as u64, address, (flags & !O_CREAT) as u64, 0]) {
             Err(Error::Code(libc::ENOENT)) => fail(self.refuse(real)),
             opened => opened.map(count),
         }
     }
 
     /// Whether the path leads to a file that exists outside the node's own, and is no directory.
-    fn is_fixed_file(&mut self, call: &Call<'_>, at: c_int, path: PathArgument, follow: Follow) -> bool {
-        match self.follow(call, at, path, Intent::Inspect, follow) {
+    fn is_fixed_file(&mut self, call: &Call<'_>, path: PathArgument, follow: Follow) -> bool {
+        match self.follow(call, path, Intent::Inspect, follow) {
             Ok(Found::Real(real)) => real.path.is_file(),
             found => matches!(found, Ok(Found::Synthetic(_, Entry::File(_)))),
         }
@@ -219,7 +202,7 @@ impl SimulatedSyscalls {
     /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which
     /// could give write access to a real one. A file in memory is safe to reopen.
     fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
-        let link = std::fs::read_link(call.memory.entry(format_args!("fd/{number}"))).unwrap_or_default();
+        let link = std::fs::read_link(call.real_path(number)).unwrap_or_default();
         if link.to_string_lossy().starts_with("/memfd:") {
             let path = call.put(format!("/proc/thread-self/fd/{number}").as_bytes())?;
             return call.real(S::open, &[path, flags as u64, 0]).map(count);

@@ -1,6 +1,6 @@
 //! Names the socket options that misrule lacks, for its errors.
 
-use libc::c_int;
+use misrule_kernel::net::control::Name;
 
 macro_rules! named {
     ($($level:ident: $($name:ident)*;)*) => {
@@ -8,7 +8,7 @@ macro_rules! named {
     };
 }
 
-const NAMES: &[((c_int, c_int), &str)] = named! {
+const NAMES: &[(Name, &str)] = named! {
     SOL_SOCKET: SO_ATTACH_FILTER SO_ATTACH_REUSEPORT_CBPF SO_BINDTODEVICE SO_BUSY_POLL SO_DEBUG SO_DONTROUTE
         SO_INCOMING_CPU SO_OOBINLINE SO_PASSCRED SO_PEERCRED SO_RCVBUFFORCE SO_RCVLOWAT SO_RXQ_OVFL
         SO_SNDBUFFORCE SO_SNDLOWAT SO_TIMESTAMP SO_TIMESTAMPING SO_TIMESTAMPNS SO_ZEROCOPY;
@@ -21,7 +21,7 @@ const NAMES: &[((c_int, c_int), &str)] = named! {
 };
 
 /// The name of a common option, or else its numbers.
-pub(crate) fn of(level: c_int, name: c_int) -> String {
+pub(crate) fn of((level, name): Name) -> String {
     let known = NAMES.iter().find(|(numbers, _)| *numbers == (level, name));
     known.map_or_else(|| format!("level {level}, option {name}"), |(_, text)| (*text).to_owned())
 }

@@ -1,6 +1,6 @@
 //! Calls that make, remove and rename files, and others that take a path.
 
-use crate::arguments::PathArgument;
+use crate::arguments::{InCwd, PathArgument};
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::entry::Entry;
 use crate::file_state::LENGTH_MAX;
@@ -42,8 +42,8 @@ fn is_relative_to_tmp(call: &Call<'_>, path: PathArgument, real: &RealPath) -> R
 
 impl SimulatedSyscalls {
     /// Follows the path of a name that is made, removed or moved.
-    fn follow_name(&mut self, call: &Call<'_>, at: c_int, path: PathArgument) -> Result<Found> {
-        self.follow(call, at, path, Intent::Change, Follow::Never)
+    fn follow_name(&mut self, call: &Call<'_>, path: PathArgument) -> Result<Found> {
+        self.follow(call, path, Intent::Change, Follow::Never)
     }
 
     /// Notes that the program has tried to write a real path, and returns the error that it gets.
@@ -95,32 +95,12 @@ impl SimulatedSyscalls {
         if FileType::of(status.mode) == FileType::Socket { Ok(status) } else { fail(libc::ECONNREFUSED) }
     }
 
-    pub(crate) fn mkdir(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
-        self.mkdirat(call, AT_FDCWD, path, mode)
-    }
-
-    pub(crate) fn mkdirat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        mode: u32,
-    ) -> Result {
-        let found = self.follow_name(call, at, path)?;
+    pub(crate) fn mkdirat(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        let found = self.follow_name(call, path)?;
         self.make(call, found, FileType::Directory, mode & !(libc::S_ISUID | libc::S_ISGID)).and(DONE)
     }
 
-    pub(crate) fn mknod(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
-        self.mknodat(call, AT_FDCWD, path, mode)
-    }
-
-    pub(crate) fn mknodat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        mode: u32,
-    ) -> Result {
+    pub(crate) fn mknodat(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
         let file_type = match mode & libc::S_IFMT {
             0 | libc::S_IFREG => FileType::Regular,
             libc::S_IFIFO => FileType::Fifo,
@@ -128,44 +108,28 @@ impl SimulatedSyscalls {
             libc::S_IFCHR | libc::S_IFBLK | libc::S_IFDIR => return fail(libc::EPERM),
             _ => return fail(EINVAL),
         };
-        let found = self.follow_name(call, at, path)?;
+        let found = self.follow_name(call, path)?;
         self.make(call, found, file_type, mode).and(DONE)
-    }
-
-    pub(crate) fn symlink(
-        &mut self,
-        call: &mut Call<'_>,
-        target: PathArgument,
-        path: PathArgument,
-    ) -> Result {
-        self.symlinkat(call, target, AT_FDCWD, path)
     }
 
     pub(crate) fn symlinkat(
         &mut self,
         call: &mut Call<'_>,
-        target: PathArgument,
-        at: c_int,
+        InCwd(target): InCwd,
         path: PathArgument,
     ) -> Result {
         let target = read_path(call, target)?.into_os_string();
         if target.is_empty() {
             return fail(ENOENT);
         }
-        let location = new_location(self.follow_name(call, at, path)?)?;
+        let location = new_location(self.follow_name(call, path)?)?;
         self.on_files(|state| state.make_at(&location, FileType::Link, 0o777, target.as_bytes())).and(DONE)
-    }
-
-    pub(crate) fn link(&mut self, call: &mut Call<'_>, from: PathArgument, to: PathArgument) -> Result {
-        self.linkat(call, AT_FDCWD, from, AT_FDCWD, to, 0)
     }
 
     pub(crate) fn linkat(
         &mut self,
         call: &mut Call<'_>,
-        from_at: c_int,
         from: PathArgument,
-        to_at: c_int,
         to: PathArgument,
         flags: c_int,
     ) -> Result {
@@ -173,33 +137,18 @@ impl SimulatedSyscalls {
             return fail(EINVAL);
         }
         let stays = if flags & libc::AT_SYMLINK_FOLLOW == 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
-        let from =
-            self.follow_with(call, from_at, from, Intent::Inspect, flags & libc::AT_EMPTY_PATH | stays)?;
+        let from = self.follow_with(call, from, Intent::Inspect, flags & libc::AT_EMPTY_PATH | stays)?;
         let inode = match changed_location(from) {
             Ok(from) => self.on_files(|state| state.existing(&from))?,
             Err(Error::Code(EROFS)) => return fail(EXDEV),
             Err(error) => return Err(error),
         };
-        let to = new_location(self.follow_name(call, to_at, to)?)?;
+        let to = new_location(self.follow_name(call, to)?)?;
         self.on_files(|state| state.link_at(inode, &to)).and(DONE)
     }
 
-    pub(crate) fn rmdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.unlinkat(call, AT_FDCWD, path, libc::AT_REMOVEDIR)
-    }
-
-    pub(crate) fn unlink(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.unlinkat(call, AT_FDCWD, path, 0)
-    }
-
-    pub(crate) fn unlinkat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        flags: c_int,
-    ) -> Result {
-        let location = changed_location(self.follow_name(call, at, path)?)?;
+    pub(crate) fn unlinkat(&mut self, call: &mut Call<'_>, path: PathArgument, flags: c_int) -> Result {
+        let location = changed_location(self.follow_name(call, path)?)?;
         match flags {
             0 => self.on_files(|state| state.remove_file_at(&location)).and(DONE),
             libc::AT_REMOVEDIR => self.on_files(|state| state.remove_directory_at(&location)).and(DONE),
@@ -207,31 +156,14 @@ impl SimulatedSyscalls {
         }
     }
 
-    pub(crate) fn rename(&mut self, call: &mut Call<'_>, from: PathArgument, to: PathArgument) -> Result {
-        self.renameat2(call, AT_FDCWD, from, AT_FDCWD, to, 0)
-    }
-
-    pub(crate) fn renameat(
-        &mut self,
-        call: &mut Call<'_>,
-        from_at: c_int,
-        from: PathArgument,
-        to_at: c_int,
-        to: PathArgument,
-    ) -> Result {
-        self.renameat2(call, from_at, from, to_at, to, 0)
-    }
-
     pub(crate) fn renameat2(
         &mut self,
         call: &mut Call<'_>,
-        from_at: c_int,
         from: PathArgument,
-        to_at: c_int,
         to: PathArgument,
         flags: u32,
     ) -> Result {
-        let (from, to) = match (self.follow_name(call, from_at, from)?, self.follow_name(call, to_at, to)?) {
+        let (from, to) = match (self.follow_name(call, from)?, self.follow_name(call, to)?) {
             (Found::Own(from), Found::Own(to)) => (from, to),
             (Found::Own(_), _) | (_, Found::Own(_)) => return fail(EXDEV),
             _ => return fail(EROFS),
@@ -248,10 +180,9 @@ impl SimulatedSyscalls {
         }
     }
 
-    pub(crate) fn truncate(&mut self, call: &mut Call<'_>, path: PathArgument, length: i64) -> Result {
+    pub(crate) fn truncate(&mut self, call: &mut Call<'_>, InCwd(path): InCwd, length: i64) -> Result {
         let length = u64::try_from(length).or(fail(EINVAL))?;
-        let location =
-            changed_location(self.follow(call, AT_FDCWD, path, Intent::Change, Follow::Always)?)?;
+        let location = changed_location(self.follow(call, path, Intent::Change, Follow::Always)?)?;
         if let Some(wait) = self.break_leases(call, &location, true)? {
             return Ok(wait);
         }
@@ -269,8 +200,8 @@ impl SimulatedSyscalls {
         DONE
     }
 
-    pub(crate) fn chdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+    pub(crate) fn chdir(&mut self, call: &mut Call<'_>, InCwd(path): InCwd) -> Result {
+        let found = self.follow(call, path, Intent::Inspect, Follow::Always)?;
         self.enter(call, found)
     }
 
@@ -279,8 +210,8 @@ impl SimulatedSyscalls {
     }
 
     /// Only root may do it.
-    pub(crate) fn chroot(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        match self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)? {
+    pub(crate) fn chroot(&mut self, call: &mut Call<'_>, InCwd(path): InCwd) -> Result {
+        match self.follow(call, path, Intent::Inspect, Follow::Always)? {
             Found::Own(location) if FileType::of(self.status_at(&location)?.mode) != FileType::Directory => {
                 fail(libc::ENOTDIR)
             }
@@ -323,20 +254,15 @@ impl SimulatedSyscalls {
         call.write(out, &path).map(|()| count(path.len()))
     }
 
-    pub(crate) fn execve(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.execveat(call, AT_FDCWD, path, 0, 0, 0)
-    }
-
     pub(crate) fn execveat(
         &mut self,
         call: &mut Call<'_>,
-        at: c_int,
         path: PathArgument,
         _arguments: Address,
         _environment: Address,
         flags: c_int,
     ) -> Result {
-        match self.follow_with(call, at, path, Intent::Inspect, flags)? {
+        match self.follow_with(call, path, Intent::Inspect, flags)? {
             Found::Own(location) if FileType::of(self.status_at(&location)?.mode) == FileType::Regular => {
                 Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"))
             }

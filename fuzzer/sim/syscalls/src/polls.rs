@@ -132,42 +132,7 @@ impl SimulatedSyscalls {
         result.map(|()| count(0)).map_err(|error| Error::Code(error.0))
     }
 
-    pub(crate) fn epoll_wait(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        buffer: Address,
-        room: c_int,
-        timeout: c_int,
-    ) -> Result {
-        self.events(call, number, buffer, room, Timeout::Milliseconds(timeout), 0)
-    }
-
-    pub(crate) fn epoll_pwait(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        buffer: Address,
-        room: c_int,
-        timeout: c_int,
-        mask: Address,
-    ) -> Result {
-        self.events(call, number, buffer, room, Timeout::Milliseconds(timeout), mask)
-    }
-
-    pub(crate) fn epoll_pwait2(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        buffer: Address,
-        room: c_int,
-        timeout: Address,
-        mask: Address,
-    ) -> Result {
-        self.events(call, number, buffer, room, Timeout::Timespec(timeout), mask)
-    }
-
-    fn events(
+    pub(crate) fn events(
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
@@ -252,22 +217,7 @@ impl SimulatedSyscalls {
         Ok(true)
     }
 
-    pub(crate) fn poll(&mut self, call: &mut Call<'_>, list: Address, length: u32, timeout: c_int) -> Result {
-        self.poll_list(call, list, length, Timeout::Milliseconds(timeout), 0)
-    }
-
-    pub(crate) fn ppoll(
-        &mut self,
-        call: &mut Call<'_>,
-        list: Address,
-        length: u32,
-        timeout: Address,
-        mask: Address,
-    ) -> Result {
-        self.poll_list(call, list, length, Timeout::Timespec(timeout), mask)
-    }
-
-    fn poll_list(
+    pub(crate) fn poll_list(
         &mut self,
         call: &mut Call<'_>,
         list: Address,
@@ -284,33 +234,19 @@ impl SimulatedSyscalls {
         outcome(call, timeout, files.iter().filter(|file| file.found != 0).count())
     }
 
-    pub(crate) fn select(
-        &mut self,
-        call: &mut Call<'_>,
-        bound: u32,
-        readable: Address,
-        writable: Address,
-        exceptional: Address,
-        timeout: Address,
-    ) -> Result {
-        self.poll_sets(call, bound, [readable, writable, exceptional], Timeout::Timeval(timeout), 0)
-    }
-
     pub(crate) fn pselect6(
         &mut self,
         call: &mut Call<'_>,
         bound: u32,
-        readable: Address,
-        writable: Address,
-        exceptional: Address,
+        sets: [Address; 3],
         timeout: Address,
         mask_at: Address,
     ) -> Result {
         let mask = if mask_at == 0 { 0 } else { Address::from_le_bytes(call.array(mask_at)?) };
-        self.poll_sets(call, bound, [readable, writable, exceptional], Timeout::Timespec(timeout), mask)
+        self.poll_sets(call, bound, sets, Timeout::Timespec(timeout), mask)
     }
 
-    fn poll_sets(
+    pub(crate) fn poll_sets(
         &mut self,
         call: &mut Call<'_>,
         bound: u32,

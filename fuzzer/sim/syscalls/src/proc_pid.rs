@@ -7,7 +7,7 @@ use crate::entry::{Child, Entry, Purpose};
 use crate::layout::NOBODY;
 use crate::state::SimulatedSyscalls;
 use libc::{ENOENT, S_IFDIR, S_IFLNK, S_IFREG, c_int, mode_t};
-use misrule_tracer::{Clock, Life, Member, Memory, Namespace};
+use misrule_tracer::{Clock, Life, Mapping, Member, Memory, Namespace};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -257,8 +257,7 @@ impl SimulatedSyscalls {
     fn detailed_maps(&self, process: u32, memory: Memory) -> String {
         let maps = fs::read(memory.entry("maps")).unwrap_or_default();
         let detailed = |line: &str| {
-            let (start, end) = line.split(' ').next()?.split_once('-')?;
-            let range = u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?;
+            let range = Mapping::parse(line)?.range;
             let size = (range.end - range.start) >> 10;
             let locked = self.processes.get(&process).map_or(0, |it| it.locked.bytes_in(&range)) >> 10;
             Some(format!(

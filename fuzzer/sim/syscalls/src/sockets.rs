@@ -1,21 +1,19 @@
 //! Calls on sockets, other than transfers. Those on TCP and UDP sockets are answered here.
 
-use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::arguments::{Input, Output};
+use crate::call::{Address, Call, DONE, Error, Result, WAIT, count, fail};
 use crate::ip_options::may_be_ip_option;
 use crate::layout::{self, field, record};
 use crate::state::{Kind, SimulatedSyscalls};
 use crate::{netlink, option_names};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
-use misrule_kernel::net::control::ABSENT;
+use misrule_kernel::net::control::{ABSENT, Name};
 use misrule_kernel::net::{Listed, SocketId, TcpState};
 use misrule_kernel::{Errno, State};
 use misrule_tracer::{OnSignal, Outcome};
-use std::net::SocketAddr;
 use std::time::Duration;
 
-/// No address or option is longer.
-const VALUE_MAX: usize = 256;
 /// The payload of a packet on Ethernet.
 const SEGMENT_BYTES: u32 = 1_448;
 
@@ -27,15 +25,6 @@ pub(crate) enum Socket {
     Netlink(Fd),
     /// A real descriptor.
     Unix,
-}
-
-/// The bytes of an address or an option.
-pub(crate) fn value_at(call: &Call<'_>, address: Address, length: u32) -> Result<Vec<u8>> {
-    call.bytes(address, VALUE_MAX.min(length as usize))
-}
-
-pub(crate) fn address_at(call: &Call<'_>, address: Address, length: u32) -> Result<SocketAddr> {
-    layout::address(&value_at(call, address, length)?)
 }
 
 impl SimulatedSyscalls {
@@ -86,19 +75,13 @@ impl SimulatedSyscalls {
         }
     }
 
-    pub(crate) fn bind(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length: u32,
-    ) -> Result {
+    pub(crate) fn bind(&mut self, call: &mut Call<'_>, number: c_int, address: Input) -> Result {
         match self.find_socket(call, number)? {
             Socket::Internet(fd) => {
-                self.on_socket(fd, OnSocket::Bind(address_at(call, address, length)?)).and(DONE)
+                self.on_socket(fd, OnSocket::Bind(layout::address(&address.read(call)?)?)).and(DONE)
             }
             Socket::Netlink(_) => DONE,
-            Socket::Unix => self.bind_unix(call, number, &value_at(call, address, length)?),
+            Socket::Unix => self.bind_unix(call, number, &address.read(call)?),
         }
     }
 
@@ -118,19 +101,14 @@ impl SimulatedSyscalls {
         }
     }
 
-    pub(crate) fn connect(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length: u32,
-    ) -> Result {
+    pub(crate) fn connect(&mut self, call: &mut Call<'_>, number: c_int, address: Input) -> Result {
         let fd = match self.find_socket(call, number)? {
             Socket::Internet(fd) => fd,
             Socket::Netlink(_) => return DONE,
-            Socket::Unix => return self.connect_unix(call, number, &value_at(call, address, length)?),
+            Socket::Unix => return self.connect_unix(call, number, &address.read(call)?),
         };
-        if value_at(call, address, length)?.starts_with(&(libc::AF_UNSPEC as u16).to_le_bytes()) {
+        let address = address.read(call)?;
+        if address.starts_with(&(libc::AF_UNSPEC as u16).to_le_bytes()) {
             let is_done =
                 self.machine.with(|state| state.socket_of(fd).is_some_and(|id| state.disconnect(id)));
             let what = "connect(_, AF_UNSPEC) on TCP";
@@ -140,7 +118,7 @@ impl SimulatedSyscalls {
                 self.fail_as_unavailable(what.to_owned(), libc::EAFNOSUPPORT)
             };
         }
-        match self.on_socket(fd, OnSocket::Connect(address_at(call, address, length)?)) {
+        match self.on_socket(fd, OnSocket::Connect(layout::address(&address)?)) {
             Err(Error::Code(code @ (EINPROGRESS | EALREADY))) => {
                 let code = if call.since.is_some() { EINPROGRESS } else { code };
                 self.wait(call, fd, libc::SO_SNDTIMEO).map_or(fail(code), Ok)
@@ -149,46 +127,29 @@ impl SimulatedSyscalls {
         }
     }
 
-    pub(crate) fn accept(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length_at: Address,
-    ) -> Result {
-        self.accept4(call, number, address, length_at, 0)
-    }
-
     pub(crate) fn accept4(
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
-        address: Address,
-        length_at: Address,
+        out: Output,
         flags: c_int,
     ) -> Result {
         let fd = match self.find_socket(call, number)? {
             Socket::Internet(fd) => fd,
             Socket::Netlink(_) => return fail(EOPNOTSUPP),
-            Socket::Unix => return self.receive_unix(call, address, length_at),
+            Socket::Unix => return self.receive_unix(call, out),
         };
         let mut peer = None;
         match self.on_socket(fd, OnSocket::Accept { peer: &mut peer, flags: SOCK_NONBLOCK }) {
             Err(Error::Code(EAGAIN)) => self.wait(call, fd, libc::SO_RCVTIMEO).map_or(fail(EAGAIN), Ok),
             accepted => {
                 let number = self.add(call, accepted?, Kind::Socket, flags)?;
-                call.write_sized(address, length_at, &layout::of_address(peer)).map(|()| count(number))
+                out.write(call, &layout::of_address(peer)).map(|()| count(number))
             }
         }
     }
 
-    pub(crate) fn getsockname(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length_at: Address,
-    ) -> Result {
+    pub(crate) fn getsockname(&mut self, call: &mut Call<'_>, number: c_int, out: Output) -> Result {
         let name = match self.find_socket(call, number)? {
             Socket::Internet(fd) => {
                 let mut local = None;
@@ -198,16 +159,10 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => netlink::address(call.process),
             Socket::Unix => self.unix_name(call, number)?,
         };
-        self.give(call, address, length_at, &name)
+        self.give(call, out, &name)
     }
 
-    pub(crate) fn getpeername(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length_at: Address,
-    ) -> Result {
+    pub(crate) fn getpeername(&mut self, call: &mut Call<'_>, number: c_int, out: Output) -> Result {
         let name = match self.find_socket(call, number)? {
             Socket::Internet(fd) => {
                 let mut peer = None;
@@ -217,29 +172,26 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => return fail(EOPNOTSUPP),
             Socket::Unix => self.unix_name(call, number)?,
         };
-        self.give(call, address, length_at, &name)
+        self.give(call, out, &name)
     }
 
     pub(crate) fn setsockopt(
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
-        level: c_int,
-        name: c_int,
-        value: Address,
-        length: u32,
+        option @ (level, name): Name,
+        value: Input,
     ) -> Result {
         match self.find_socket(call, number)? {
             Socket::Internet(fd)
-                if may_be_ip_option((level, name))
-                    && self.set_ip_option(fd, (level, name), &value_at(call, value, length)?)? =>
+                if may_be_ip_option(option) && self.set_ip_option(fd, option, &value.read(call)?)? =>
             {
                 DONE
             }
             Socket::Internet(fd) => {
-                let value = &value_at(call, value, length)?;
+                let value = &value.read(call)?;
                 let result = self.on_socket(fd, OnSocket::Set { level, name, value });
-                self.note_option(call, level, name, result).and(DONE)
+                self.note_option(call, option, result).and(DONE)
             }
             Socket::Netlink(_) => DONE,
             Socket::Unix => Ok(Outcome::Pass),
@@ -250,56 +202,45 @@ impl SimulatedSyscalls {
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
-        level: c_int,
-        name: c_int,
-        out: Address,
-        length_at: Address,
+        option @ (level, name): Name,
+        out: Output,
     ) -> Result {
         let value = match self.find_socket(call, number)? {
-            Socket::Internet(fd) if let Some(value) = self.ip_option(fd, (level, name))? => {
+            Socket::Internet(fd) if let Some(value) = self.ip_option(fd, option)? => {
                 value.to_le_bytes().to_vec()
             }
-            Socket::Internet(fd) if (level, name) == (libc::IPPROTO_TCP, libc::TCP_INFO) => self.tcp_info(fd),
+            Socket::Internet(fd) if option == (libc::IPPROTO_TCP, libc::TCP_INFO) => self.tcp_info(fd),
             Socket::Internet(fd) => {
                 let mut value = Vec::new();
                 let result = self.on_socket(fd, OnSocket::Get { level, name, value: &mut value });
-                self.note_option(call, level, name, result)?;
+                self.note_option(call, option, result)?;
                 value
             }
             Socket::Netlink(_) => return fail(EOPNOTSUPP),
-            Socket::Unix if (level, name) == (libc::SOL_SOCKET, libc::SO_PEERCRED) => {
+            Socket::Unix if option == (libc::SOL_SOCKET, libc::SO_PEERCRED) => {
                 self.unix_peer(call, number)?
             }
             Socket::Unix => return Ok(Outcome::Pass),
         };
         // Unlike for an address, the program is told only the length of the part that fits.
-        let room = u32::from_le_bytes(call.array(length_at)?) as usize;
-        self.give(call, out, length_at, &value[..value.len().min(room)])
+        let room = out.length(call)? as usize;
+        self.give(call, out, &value[..value.len().min(room)])
     }
 
     /// Writes a value for which the caller must have a buffer.
-    fn give(&self, call: &Call<'_>, out: Address, length_at: Address, value: &[u8]) -> Result {
-        if out == 0 && call.array(length_at)? != [0; 4] && !value.is_empty() {
+    fn give(&self, call: &Call<'_>, out: Output, value: &[u8]) -> Result {
+        if out.address == 0 && out.length(call)? != 0 && !value.is_empty() {
             return fail(libc::EFAULT);
         }
-        call.write_sized(out, length_at, value).and(DONE)
+        out.write(call, value).and(DONE)
     }
 
     /// Programs try options that not every kernel has.
-    fn note_option(
-        &mut self,
-        call: &Call<'_>,
-        level: c_int,
-        name: c_int,
-        result: Result<usize>,
-    ) -> Result<usize> {
-        if !matches!(result, Err(Error::Unsupported(_))) && !ABSENT.contains(&(level, name)) {
+    fn note_option(&mut self, call: &Call<'_>, option: Name, result: Result<usize>) -> Result<usize> {
+        if !matches!(result, Err(Error::Unsupported(_))) && !ABSENT.contains(&option) {
             return result;
         }
-        self.fail_as_unavailable(
-            format!("{}({})", call.name, option_names::of(level, name)),
-            libc::ENOPROTOOPT,
-        )
+        self.fail_as_unavailable(format!("{}({})", call.name, option_names::of(option)), libc::ENOPROTOOPT)
     }
 
     fn listed(&self, fd: Fd) -> Option<Listed> {
@@ -351,7 +292,7 @@ impl SimulatedSyscalls {
         let timeout = Duration::from_secs(field!(value, libc::timeval, tv_sec) as u64)
             + Duration::from_micros(field!(value, libc::timeval, tv_usec) as u64);
         if timeout.is_zero() {
-            return Some(Outcome::Wait(None, OnSignal::MayRestart));
+            return Some(WAIT);
         }
         let until = call.since.unwrap_or(call.now).saturating_add(timeout);
         (call.now < until).then_some(Outcome::Wait(Some(until), OnSignal::Fails))

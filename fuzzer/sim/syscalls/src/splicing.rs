@@ -1,17 +1,15 @@
 //! `splice`, `tee` and `vmsplice`.
 
 use crate::buffer::Buffer;
-use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::copies::{
-    REAL_CHUNK, Sink, is_output, is_real_pipe, is_real_ready, or_wait, real_path, wait_for_real,
-};
+use crate::call::{Address, Call, DONE, Error, Result, WAIT, count, fail};
+use crate::copies::{REAL_CHUNK, Sink, is_output, is_real_ready, or_wait, wait_for_real};
 use crate::file_state::OpenFile;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EBADF, EINVAL, O_NONBLOCK, SPLICE_F_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnSocket};
 use misrule_kernel::State;
 use misrule_kernel::files::FileType;
-use misrule_tracer::{OnSignal, Outcome};
+use misrule_tracer::Outcome;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
@@ -29,7 +27,8 @@ enum Object {
     UnixSocket,
     /// Any other real descriptor.
     Real,
-    File,
+    /// A regular file of the node.
+    File(OpenFile),
     Stream(Fd),
     /// Linux could splice it, but misrule cannot.
     Lacking,
@@ -49,8 +48,8 @@ struct End {
 }
 
 fn real_end(call: &mut Call<'_>, number: c_int) -> Result<End> {
-    let flags = call.real(S::fcntl, &[number as u64, libc::F_GETFL as u64])? as c_int;
-    let file = fs::metadata(real_path(call, number)).or(fail(EBADF))?;
+    let flags = call.status_flags(number)?;
+    let file = fs::metadata(call.real_path(number)).or(fail(EBADF))?;
     let is_random = [8, 9].map(|minor| libc::makedev(1, minor)).contains(&file.rdev());
     let object = match file.file_type() {
         _ if flags & libc::O_PATH != 0 => return fail(EBADF),
@@ -76,7 +75,7 @@ fn real_end(call: &mut Call<'_>, number: c_int) -> Result<End> {
 fn on_pipe(call: &mut Call<'_>, end: End, act: impl FnOnce(File) -> io::Result<usize>) -> Result<usize> {
     let mut options = File::options();
     options.read(!end.writes).write(end.writes).custom_flags(O_NONBLOCK);
-    let pipe = options.open(real_path(call, end.number)).map_err(Error::Lost)?;
+    let pipe = options.open(call.real_path(end.number)).map_err(Error::Lost)?;
     let moved = act(pipe).or_else(|error| fail(error.raw_os_error().unwrap_or(libc::EIO)))?;
     call.tracee.notify_change();
     Ok(moved)
@@ -109,18 +108,15 @@ fn move_really(call: &mut Call<'_>, to: End, flags_at: usize) -> Result<usize> {
     let flags = call.arguments[flags_at] | u64::from(SPLICE_F_NONBLOCK);
     // The flag does not concern a socket that is written to. No other thread runs while this one is changed.
     let blocking = (to.object == Object::UnixSocket && to.blocks).then_some(to.flags);
-    let set = |call: &mut Call<'_>, status: c_int| {
-        call.real(S::fcntl, &[to.number as u64, libc::F_SETFL as u64, status as u64])
-    };
-    blocking.map(|status| set(call, status | O_NONBLOCK)).transpose()?;
+    blocking.map(|status| call.set_status_flags(to.number, status | O_NONBLOCK)).transpose()?;
     let moved = call.real_with(&[(flags_at, flags)]);
-    blocking.map(|status| set(call, status)).transpose()?;
+    blocking.map(|status| call.set_status_flags(to.number, status)).transpose()?;
     moved.inspect(|_| call.tracee.notify_change())
 }
 
 fn outcome(moved: Result<usize>, may_wait: bool) -> Result {
     match moved {
-        Err(Error::Code(EAGAIN)) if may_wait => Ok(Outcome::Wait(None, OnSignal::MayRestart)),
+        Err(Error::Code(EAGAIN)) if may_wait => Ok(WAIT),
         moved => moved.map(count),
     }
 }
@@ -129,10 +125,11 @@ impl SimulatedSyscalls {
     fn end_at(&self, call: &mut Call<'_>, number: c_int) -> Result<End> {
         let Some((fd, kind)) = self.find(call, number) else { return real_end(call, number) };
         let file = self.usable_file(call, number)?;
-        let object = match (kind, file.map(|file| file.file_type)) {
-            (_, Some(FileType::Regular)) => Object::File,
+        let object = match (kind, file) {
+            (_, Some(file)) if file.file_type == FileType::Regular => Object::File(file),
+            (_, Some(file)) if file.file_type == FileType::Fifo => Object::Lacking,
             (Kind::Socket, _) if self.is_stream(fd) => Object::Stream(fd),
-            (Kind::Socket | Kind::Outbox | Kind::Terminal, _) | (_, Some(FileType::Fifo)) => Object::Lacking,
+            (Kind::Socket | Kind::Outbox | Kind::Terminal, _) => Object::Lacking,
             _ => Object::Unfit,
         };
         let (reads, writes) = file.map_or((true, true), |file| (file.mode.reads, file.mode.writes));
@@ -168,11 +165,18 @@ impl SimulatedSyscalls {
         }
         let Some([source, sink]) = self.ends(call, from, to, flags)? else { return self.lack_splice(call) };
         let is_real = |end: End| matches!(end.object, Object::Pipe | Object::UnixSocket | Object::Real);
+        let unless_nonblocking = |outcome| match outcome {
+            Outcome::Wait(None, _) if flags & SPLICE_F_NONBLOCK != 0 => fail(EAGAIN),
+            outcome => Ok(outcome),
+        };
         let moved = match (source.object, sink.object) {
             (Object::Pipe, _) if from_at != 0 => fail(libc::ESPIPE),
             (_, Object::Pipe) if to_at != 0 => fail(libc::ESPIPE),
-            (Object::Pipe, Object::File) | (Object::File, Object::Pipe) => {
-                return self.splice_file(call, from, from_at, to, to_at, length, flags);
+            (Object::File(_), Object::Pipe) => {
+                return unless_nonblocking(self.sendfile(call, to, from, from_at, length)?);
+            }
+            (Object::Pipe, Object::File(file)) => {
+                return unless_nonblocking(self.drain_pipe(call, from, file, to_at, length)?);
             }
             (Object::Pipe, Object::Stream(fd)) if to_at == 0 => self.pipe_to_stream(call, source, fd, length),
             (Object::Stream(fd), Object::Pipe) if from_at == 0 => self.stream_to_pipe(call, fd, sink, length),
@@ -189,35 +193,6 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Only between a regular file of the node and a pipe without a name.
-    fn splice_file(
-        &mut self,
-        call: &mut Call<'_>,
-        from: c_int,
-        from_at: Address,
-        to: c_int,
-        to_at: Address,
-        length: usize,
-        flags: u32,
-    ) -> Result {
-        let regular = |number| {
-            self.usable_file(call, number).map(|file| file.filter(|file| file.file_type == FileType::Regular))
-        };
-        let outcome = match (regular(from)?, regular(to)?) {
-            (Some(_), None) if is_real_pipe(call, to) && to_at == 0 => {
-                self.sendfile(call, to, from, from_at, length)?
-            }
-            (None, Some(file)) if is_real_pipe(call, from) && from_at == 0 => {
-                self.drain_pipe(call, from, file, to_at, length)?
-            }
-            _ => return self.lack_splice(call),
-        };
-        match outcome {
-            Outcome::Wait(None, _) if flags & libc::SPLICE_F_NONBLOCK != 0 => fail(EAGAIN),
-            outcome => Ok(outcome),
-        }
-    }
-
     fn drain_pipe(
         &mut self,
         call: &mut Call<'_>,
@@ -226,8 +201,8 @@ impl SimulatedSyscalls {
         position: Address,
         length: usize,
     ) -> Result {
-        if !file.mode.writes || file.mode.appends {
-            return fail(if file.mode.writes { EINVAL } else { EBADF });
+        if file.mode.appends {
+            return fail(EINVAL);
         }
         if let Some(wait) = self.wait_for_disk(call, file) {
             return Ok(wait);
@@ -279,7 +254,7 @@ impl SimulatedSyscalls {
             // A Unix socket that is read takes on the pipe's mode too.
             _ => pipe_blocks && other.blocks,
         };
-        Ok(blocks.then_some(Outcome::Wait(None, OnSignal::MayRestart)))
+        Ok(blocks.then_some(WAIT))
     }
 
     fn pipe_to_stream(&self, call: &mut Call<'_>, pipe: End, fd: Fd, length: usize) -> Result<usize> {

@@ -6,7 +6,7 @@ use crate::locked_memory::Locked;
 use crate::node::NodeState;
 use crate::node::ipc::Table;
 use crate::node::ipc::segments::Segment;
-use crate::site::Site;
+use crate::site::{DATA, Site};
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
 use misrule_kernel::Machine;
@@ -20,8 +20,6 @@ use syscalls::Sysno;
 /// How long a write to a file or a sync takes. Servers rely on two commits never getting the same time stamp
 /// in microseconds. A longer time would put the clock of a busy node ahead of its peers' clocks.
 pub(crate) const WRITE_TIME: Duration = Duration::from_micros(1);
-
-pub use crate::site::DATA;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
@@ -71,7 +69,7 @@ pub(crate) struct Open {
     pub(crate) was_crowded: bool,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Process {
     pub(crate) directory: PathBuf,
     pub(crate) inherited: Inherited,
@@ -229,10 +227,7 @@ impl SimulatedSyscalls {
     pub(crate) fn process(&mut self, id: u32) -> &mut Process {
         self.processes.entry(id).or_insert_with(|| Process {
             directory: self.site.overlays.project().unwrap_or(DATA.as_ref()).into(),
-            inherited: Inherited::default(),
-            descriptors: BTreeMap::new(),
-            attachments: BTreeMap::new(),
-            locked: Locked::default(),
+            ..Process::default()
         })
     }
 

@@ -10,116 +10,15 @@ use misrule_abi::OnDescriptor;
 use misrule_kernel::files::{FileType, Mode};
 use misrule_tracer::{OnSignal, Outcome, POLL_INTERVAL};
 use misrule_world::DiskHandle;
+use syscalls::Sysno;
 
 /// The position by which `preadv2` and `pwritev2` mean that of the descriptor.
 const CURRENT: u64 = u64::MAX;
 const OUTBOX_MAX: usize = 64 << 20;
 
 impl SimulatedSyscalls {
-    pub(crate) fn read(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length: usize,
-    ) -> Result {
-        self.read_into(call, number, Buffer::at(address, length), None)
-    }
-
-    pub(crate) fn readv(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        vectors: Address,
-        count: usize,
-    ) -> Result {
-        self.read_into(call, number, Buffer::of_vectors(call, vectors, count)?, None)
-    }
-
-    pub(crate) fn pread64(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length: usize,
-        position: u64,
-    ) -> Result {
-        self.read_into(call, number, Buffer::at(address, length), Some(position))
-    }
-
-    pub(crate) fn preadv(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        vectors: Address,
-        count: usize,
-        position: u64,
-    ) -> Result {
-        self.read_into(call, number, Buffer::of_vectors(call, vectors, count)?, Some(position))
-    }
-
-    pub(crate) fn write(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length: usize,
-    ) -> Result {
-        self.write_from(call, number, Buffer::at(address, length), None)
-    }
-
-    pub(crate) fn writev(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        vectors: Address,
-        count: usize,
-    ) -> Result {
-        self.write_from(call, number, Buffer::of_vectors(call, vectors, count)?, None)
-    }
-
-    pub(crate) fn pwrite64(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        address: Address,
-        length: usize,
-        position: u64,
-    ) -> Result {
-        self.write_from(call, number, Buffer::at(address, length), Some(position))
-    }
-
-    pub(crate) fn pwritev(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        vectors: Address,
-        count: usize,
-        position: u64,
-    ) -> Result {
-        self.write_from(call, number, Buffer::of_vectors(call, vectors, count)?, Some(position))
-    }
-
-    pub(crate) fn preadv2(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        vectors: Address,
-        count: usize,
-        position: u64,
-        _high: u64,
-        flags: c_int,
-    ) -> Result {
-        self.check_flags(call, number, position, flags)?;
-        self.read_into(
-            call,
-            number,
-            Buffer::of_vectors(call, vectors, count)?,
-            (position != CURRENT).then_some(position),
-        )
-    }
-
-    pub(crate) fn pwritev2(
+    /// `preadv2` and `pwritev2`.
+    pub(crate) fn transfer_with_flags(
         &mut self,
         call: &mut Call<'_>,
         number: c_int,
@@ -132,10 +31,11 @@ impl SimulatedSyscalls {
         self.check_flags(call, number, position, flags)?;
         let buffer = Buffer::of_vectors(call, vectors, count)?;
         let at = (position != CURRENT).then_some(position);
-        let Some(file) = self.usable_file(call, number)? else {
-            return self.write_from(call, number, buffer, at);
-        };
-        self.write_with(call, file, number, buffer, at, flags)
+        match self.usable_file(call, number)? {
+            _ if call.name == Sysno::preadv2 => self.read_into(call, number, buffer, at),
+            Some(file) => self.write_with(call, file, number, buffer, at, flags),
+            None => self.write_from(call, number, buffer, at),
+        }
     }
 
     /// The flags are those of `open`, for one call.
@@ -184,16 +84,12 @@ impl SimulatedSyscalls {
         at: Option<u64>,
     ) -> Result {
         let Some((fd, kind)) = self.find(call, number) else { return call.leave() };
-        if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
-            return self.read_socket(call, fd, buffer);
-        }
-        if kind == Kind::Terminal && at.is_none() {
-            return self.read_terminal(call, fd, &buffer);
-        }
-        if kind == Kind::Watcher && at.is_none() {
-            return self.read_events(call, fd, &buffer);
-        }
-        let file = self.file_to_transfer(call, number, kind, at)?;
+        let file = match (kind, at) {
+            (Kind::Socket | Kind::Netlink, None) => return self.read_socket(call, fd, buffer),
+            (Kind::Terminal, None) => return self.read_terminal(call, fd, &buffer),
+            (Kind::Watcher, None) => return self.read_events(call, fd, &buffer),
+            _ => self.file_to_transfer(call, number, kind, at)?,
+        };
         if !file.mode.reads {
             return fail(EBADF);
         }
@@ -211,18 +107,20 @@ impl SimulatedSyscalls {
         buffer.scatter(call, &out[..read]).map(|()| count(read))
     }
 
-    fn write_from(&mut self, call: &mut Call<'_>, number: c_int, buffer: Buffer, at: Option<u64>) -> Result {
+    pub(crate) fn write_from(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        buffer: Buffer,
+        at: Option<u64>,
+    ) -> Result {
         let Some((fd, kind)) = self.find(call, number) else { return call.leave() };
-        if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
-            return self.write_socket(call, fd, buffer);
-        }
-        if kind == Kind::Terminal && at.is_none() {
-            return self.write_terminal(call, fd, &buffer);
-        }
-        if kind == Kind::Outbox {
-            return self.write_outbox(call, &buffer);
-        }
-        let file = self.file_to_transfer(call, number, kind, at)?;
+        let file = match (kind, at) {
+            (Kind::Socket | Kind::Netlink, None) => return self.write_socket(call, fd, buffer),
+            (Kind::Terminal, None) => return self.write_terminal(call, fd, &buffer),
+            (Kind::Outbox, _) => return self.write_outbox(call, &buffer),
+            _ => self.file_to_transfer(call, number, kind, at)?,
+        };
         if !file.mode.writes {
             return fail(EBADF);
         }

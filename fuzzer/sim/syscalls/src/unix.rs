@@ -1,18 +1,18 @@
 //! Unix sockets are real, but have abstract names that only the programs of one node know. A socket's file
 //! leads to that name by its inode, so it can be renamed, linked and removed as on Linux.
 
+use crate::arguments::{Input, Output};
 use crate::boot::{Binding, UnixName};
-use crate::call::{Address, Call, DONE, Error, Result, fail};
-use crate::control::messages_in;
+use crate::call::{Address, Call, DONE, Error, Result, WAIT, fail};
+use crate::control::{messages_in, receiver_in, sender_in};
 use crate::identities::strip_credentials;
 use crate::layout::{NOBODY, address_of, field, record};
 use crate::passing::has_control;
-use crate::sockets::value_at;
 use crate::state::SimulatedSyscalls;
 use libc::{c_int, msghdr, sockaddr_un};
 use misrule_abi::Status;
 use misrule_kernel::net::control;
-use misrule_tracer::{OnSignal, Outcome};
+use misrule_tracer::Outcome;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
@@ -44,7 +44,7 @@ fn check_family(call: &mut Call<'_>, socket: c_int, address: &[u8]) -> Result<()
 /// Makes the caller's own call with these arguments. If it would block, it waits for the next change.
 fn attempt(call: &mut Call<'_>, arguments: &[u64]) -> Result {
     match call.tracee.attempt(call.syscall.number, arguments).map_err(Error::Lost)? {
-        None => Ok(Outcome::Wait(None, OnSignal::MayRestart)),
+        None => Ok(WAIT),
         Some(error @ ..0) => fail(-error as c_int),
         Some(result) => {
             call.tracee.notify_change();
@@ -58,7 +58,7 @@ fn fetch(call: &mut Call<'_>, arguments: &[u64]) -> Result<Vec<u8>> {
     let length_at = call.put(&size_of::<sockaddr_un>().to_le_bytes())?;
     let buffer = length_at + size_of::<usize>() as u64;
     call.real(call.name, &[arguments, &[buffer, length_at]].concat())?;
-    value_at(call, buffer, u32::from_le_bytes(call.array(length_at)?))
+    Input { address: buffer, length: u32::from_le_bytes(call.array(length_at)?) }.read(call)
 }
 
 /// Whether a socket of this type still has the real name. A connection would disturb it, and `bind` does not.
@@ -165,28 +165,28 @@ impl SimulatedSyscalls {
         Ok(peer.map_or(real, |peer| record!(libc::ucred { pid: peer, uid: NOBODY, gid: NOBODY })))
     }
 
-    /// A call that may wait, and that writes its peer's address unless `address` is 0.
-    pub(crate) fn receive_unix(&self, call: &mut Call<'_>, address: Address, length_at: Address) -> Result {
-        if address == 0 || self.node.shared().boot.unix.bindings.is_empty() {
+    /// A call that may wait, and that writes its peer's address if the caller wants it.
+    pub(crate) fn receive_unix(&self, call: &mut Call<'_>, peer: Output) -> Result {
+        if peer.address == 0 || self.node.shared().boot.unix.bindings.is_empty() {
             return Ok(Outcome::Unhandled);
         }
-        let room = u32::from_le_bytes(call.array(length_at)?);
+        let room = peer.length(call)?;
         let outcome = attempt(call, &{ call.arguments })?;
         if let Outcome::Attempted(_) = outcome {
-            let real = value_at(call, address, room.min(u32::from_le_bytes(call.array(length_at)?)))?;
-            call.write(address, &vec![0; real.len()])?;
-            call.write(length_at, &room.to_le_bytes())?;
-            call.write_sized(address, length_at, &self.shown_address(&real))?;
+            let real = Input { address: peer.address, length: room.min(peer.length(call)?) }.read(call)?;
+            call.write(peer.address, &vec![0; real.len()])?;
+            call.write(peer.length_at, &room.to_le_bytes())?;
+            peer.write(call, &self.shown_address(&real))?;
         }
         Ok(outcome)
     }
 
-    pub(crate) fn sendto_unix(&mut self, call: &mut Call<'_>, to: Address, length: u32) -> Result {
-        if to == 0 || length == 0 {
+    pub(crate) fn sendto_unix(&mut self, call: &mut Call<'_>, to: Input) -> Result {
+        if to.is_absent() {
             return Ok(Outcome::Unhandled);
         }
-        check_family(call, call.arguments[0] as c_int, &value_at(call, to, length)?)?;
-        let real = self.reach(call, &value_at(call, to, length)?)?;
+        check_family(call, call.arguments[0] as c_int, &to.read(call)?)?;
+        let real = self.reach(call, &to.read(call)?)?;
         let [socket, bytes, size, flags, ..] = call.arguments;
         attempt(call, &[socket, bytes, size, flags, call.put(&real)?, real.len() as u64])
     }
@@ -194,15 +194,13 @@ impl SimulatedSyscalls {
     /// Makes the copy of a `msghdr` that Linux gets. `None` if it can have the caller's own.
     pub(crate) fn outgoing(&mut self, call: &Call<'_>, header: Address) -> Result<Option<Address>> {
         let record = call.record::<msghdr>(header)?;
-        let to = field!(record, msghdr, msg_name);
-        let length = field!(record, msghdr, msg_namelen);
-        let is_addressed = to != 0 && length != 0;
-        let real = if is_addressed { self.reach(call, &value_at(call, to, length)?)? } else { Vec::new() };
+        let to = receiver_in(&record);
+        let real = if to.is_absent() { Vec::new() } else { self.reach(call, &to.read(call)?)? };
         let may_have_credentials = field!(record, msghdr, msg_controllen) != 0;
         let mut messages = if may_have_credentials { messages_in(call, header)? } else { Vec::new() };
         let control =
             strip_credentials(call, &mut messages)?.then(|| control::print(&messages, usize::MAX).0);
-        if !is_addressed && control.is_none() {
+        if to.is_absent() && control.is_none() {
             return Ok(None);
         }
         let copy = call.put(&[&record[..], &real, control.as_deref().unwrap_or_default()].concat())?;
@@ -236,8 +234,8 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn recvmsg_unix(&mut self, call: &mut Call<'_>, header: Address, flags: c_int) -> Result {
-        let from = field!(call.record::<msghdr>(header)?, msghdr, msg_name);
-        let outcome = match self.receive_unix(call, from, address_of!(header, msghdr, msg_namelen))? {
+        let from = sender_in(header, &call.record::<msghdr>(header)?);
+        let outcome = match self.receive_unix(call, from)? {
             Outcome::Unhandled if has_control(call, header)? => attempt(call, &{ call.arguments })?,
             outcome => outcome,
         };

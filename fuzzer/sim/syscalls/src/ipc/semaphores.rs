@@ -32,10 +32,6 @@ impl SimulatedSyscalls {
         Ok(count(id as usize))
     }
 
-    pub(crate) fn semop(&mut self, call: &mut Call<'_>, id: c_int, list: Address, length: u32) -> Result {
-        self.semtimedop(call, id, list, length, 0)
-    }
-
     pub(crate) fn semtimedop(
         &mut self,
         call: &mut Call<'_>,

@@ -4,7 +4,7 @@ mod requests;
 mod sessions;
 
 use crate::buffer::Buffer;
-use crate::call::{Call, DONE, Error, Result, count, fail};
+use crate::call::{Call, DONE, Error, Result, WAIT, count, fail};
 use crate::node::terminals::{DIRECTORY, End, MULTIPLEXER, Terminal};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EBADF, EIO, c_int};
@@ -13,8 +13,6 @@ use misrule_kernel::State;
 use misrule_tracer::{OnSignal, Outcome};
 use std::path::Path;
 use std::time::Duration;
-
-const WAIT: Outcome = Outcome::Wait(None, OnSignal::MayRestart);
 
 pub(crate) fn is_below_directory(path: &Path) -> bool {
     path.starts_with(DIRECTORY) && path != DIRECTORY
