@@ -21,6 +21,11 @@ pub fn describe_exit(status: ExitStatus) -> String {
     }
 }
 
+/// Whether the exit code is one that shells, `env` and the loader use if they cannot find or run a program.
+pub fn lacks_a_program(status: ExitStatus) -> bool {
+    matches!(status.code(), Some(126 | 127))
+}
+
 /// The text to append to the description of a failure: the log line with the reason, and then the lines
 /// around it.
 pub fn excerpt(log: &str) -> String {

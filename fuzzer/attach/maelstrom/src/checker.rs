@@ -6,12 +6,11 @@ use crate::process::NodeError;
 use crate::recovery::RecoveryDriver;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
-use misrule_workloads::{Entry, ExecutionCounter};
+use misrule_workloads::{Entry, Undecided};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::machine::own_code;
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation,
-    bits, cancel,
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation, bits,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -42,10 +41,7 @@ pub(crate) struct WorkloadChecker {
     /// The position of [`LENS`] among the lenses of this run.
     lens: Option<u8>,
     driver: RefCell<Option<RecoveryDriver>>,
-    /// Executions in which the workload's checker has given up, and those in which misrule has stopped
-    /// watching a node.
-    undecided: ExecutionCounter,
-    unwatched: ExecutionCounter,
+    undecided: Undecided,
 }
 
 impl WorkloadChecker {
@@ -61,8 +57,7 @@ impl WorkloadChecker {
             listener: Listener::new(history),
             lens,
             driver: RefCell::default(),
-            undecided: ExecutionCounter::default(),
-            unwatched: ExecutionCounter::default(),
+            undecided: Undecided::default(),
         }
     }
 
@@ -100,9 +95,7 @@ impl WorkloadChecker {
             execution.is_congested = self.entry.converges.is_some()
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
-        // An execution that the end of a campaign cuts short does not count.
-        self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
-        self.unwatched.note(execution.is_unwatched && !cancel::requested());
+        self.undecided.note(&*execution.workload, execution.is_unwatched);
         if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
             for to in bits(seen.touched) {
                 let waiting = (0..seen.views.len() as NodeId).flat_map(|from| seen.links.waiting(from, to));
@@ -186,7 +179,6 @@ impl Checker<Nodes> for WorkloadChecker {
         own_code(|| {
             self.listener.reset();
             self.undecided.begin();
-            self.unwatched.begin();
             self.check_step(seen, report);
         });
     }
@@ -211,7 +203,7 @@ impl Checker<Nodes> for WorkloadChecker {
     fn tally(&self) -> Tally {
         let execution = self.execution.borrow();
         let mut undecided = self.listener.undecided();
-        undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
+        undecided.extend(self.undecided.counts());
         let traffic = execution.counts.traffic(self.entry.operations);
         Tally { undecided, repeats: execution.repeated.counts, traffic, ..Tally::default() }
     }

@@ -2,6 +2,7 @@
 //! `misrule: {"event":…}`.
 
 use misrule_launch::{LINE_MAX, json_of};
+use misrule_workloads::datum;
 use misrule_world::observe::Datum;
 use serde_json::{Map, Value};
 
@@ -42,20 +43,6 @@ impl Observation {
             _ => return Err("needs a string as \"event\"".to_owned()),
         };
         Ok(Self { view: view.as_ref().map(datum), event })
-    }
-}
-
-/// A JSON value for a specification. TLA+ has only integers, so other numbers become strings.
-pub(crate) fn datum(value: &Value) -> Datum {
-    match value {
-        Value::Null => Datum::None,
-        Value::Bool(value) => Datum::Bool(*value),
-        Value::Number(number) => number.as_i64().map_or_else(|| number.to_string().into(), Datum::Int),
-        Value::String(text) => text.clone().into(),
-        Value::Array(values) => Datum::Sequence(values.iter().map(datum).collect()),
-        Value::Object(fields) => {
-            Datum::Record(fields.iter().map(|(name, value)| (name.clone().into(), datum(value))).collect())
-        }
     }
 }
 

@@ -9,11 +9,11 @@ use crate::recovery::RecoveryDriver;
 use crate::system::Servers;
 use misrule_history::specifications::Cell;
 use misrule_models::NodeId;
-use misrule_workloads::ExecutionCounter;
+use misrule_workloads::Undecided;
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
     Checker, Choice, ClientEvent, Direction, DiskOutcome, Enabled, Recovering, Recovers, Recovery, Report,
-    Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel, machine,
+    Role, Seen, ServerFault, Setup, Tally, Violation, bits, machine,
 };
 use serde_json::json;
 use std::any::Any;
@@ -26,15 +26,13 @@ pub(crate) struct ServerChecker {
     listener: Listener<Cell>,
     lenses: Vec<(u8, Lens)>,
     driver: RefCell<RecoveryDriver>,
-    undecided: ExecutionCounter,
-    unwatched: ExecutionCounter,
+    undecided: Undecided,
 }
 
 /// The checker's part of a snapshot. The system saves the execution.
 struct Saved {
     listener: Box<dyn Any>,
-    undecided: ExecutionCounter,
-    unwatched: ExecutionCounter,
+    undecided: Undecided,
 }
 
 impl ServerChecker {
@@ -50,8 +48,7 @@ impl ServerChecker {
             ),
             lenses: Lens::among(&setup.lenses),
             driver: RefCell::default(),
-            undecided: ExecutionCounter::default(),
-            unwatched: ExecutionCounter::default(),
+            undecided: Undecided::default(),
         }
     }
 
@@ -107,7 +104,7 @@ impl ServerChecker {
             execution.violation = report.violation.take();
         }
         if report.violation.is_some() {
-            self.driver.borrow().note_failure(&mut execution);
+            self.driver.borrow().count_end(&mut execution);
         }
         drop(execution);
         report.violation = report.violation.take().map(|it| self.excuse_violation(it));
@@ -117,10 +114,8 @@ impl ServerChecker {
         let execution = &mut *self.execution.borrow_mut();
         report.violation.clone_from(&execution.violation);
         execution.counts.passed(execution.now, execution.has_had_fault, execution.diagnostics.inexact);
-        // An execution that the end of a campaign cuts short does not count.
-        self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
-        let is_unwatched = execution.excuses.unwatched.is_some();
-        self.unwatched.note(is_unwatched && execution.violation.is_none() && !cancel::requested());
+        let is_unwatched = execution.excuses.unwatched.is_some() && execution.violation.is_none();
+        self.undecided.note(&*execution.workload, is_unwatched);
         let views: Vec<_> = bits(seen.up).map(|node| &seen.views[usize::from(node)].values[..]).collect();
         for (at, lens) in self.lenses.iter().filter(|_| seen.watch.keys) {
             lens.add_keys(*at, &views, execution, &mut report.keys);
@@ -135,7 +130,6 @@ impl Checker<Servers> for ServerChecker {
         self.listener.reset();
         self.driver.take();
         self.undecided.begin();
-        self.unwatched.begin();
         machine::own_code(|| self.check_step(seen, report));
     }
 
@@ -153,11 +147,7 @@ impl Checker<Servers> for ServerChecker {
 
     fn save(&self) -> Option<Box<dyn Any>> {
         let listener = Checker::<Servers>::save(&self.listener)?;
-        Some(Box::new(Saved {
-            listener,
-            undecided: self.undecided.clone(),
-            unwatched: self.unwatched.clone(),
-        }))
+        Some(Box::new(Saved { listener, undecided: self.undecided.clone() }))
     }
 
     fn load(&mut self, saved: &dyn Any) {
@@ -165,7 +155,6 @@ impl Checker<Servers> for ServerChecker {
         Checker::<Servers>::load(&mut self.listener, &*saved.listener);
         self.driver.take();
         self.undecided.clone_from(&saved.undecided);
-        self.unwatched.clone_from(&saved.unwatched);
     }
 
     fn reads_input(&self) -> bool {
@@ -178,7 +167,7 @@ impl Checker<Servers> for ServerChecker {
 
     fn tally(&self) -> Tally {
         let mut undecided = self.listener.undecided();
-        undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
+        undecided.extend(self.undecided.counts());
         let execution = self.execution.borrow();
         let traffic = execution.finished_counts().traffic(&self.config.vocabulary.operations);
         Tally { undecided, traffic, servers: execution.server_counts.clone(), ..Tally::default() }

@@ -5,6 +5,7 @@ use crate::config::STOP_FAULTS;
 use crate::node::{NodeStep, Role};
 use crate::patterns::report_operator;
 use crate::running::Ends;
+use misrule_launch::lacks_a_program;
 use misrule_models::{Key, stable_hash};
 use misrule_world::Violation;
 use serde_json::Deserializer;
@@ -12,9 +13,6 @@ use std::process::ExitStatus;
 
 pub(crate) const SUCCEED: (&str, &str) =
     ("commands-succeed", "Each command of a test template exits with 0, unless a fault kills it.");
-
-/// A shell and `env` exit with these codes if they cannot start a program.
-const CANNOT_START: [i32; 2] = [126, 127];
 
 /// Takes the complete messages out of a program's file. A message may take several writes.
 fn take_whole(outbox: &mut Vec<u8>, has_ended: bool) -> Result<Vec<Message>, String> {
@@ -93,7 +91,7 @@ impl NodeStep<'_> {
         let execution = &mut *self.execution;
         let Some(started) = execution.commands.end(me, slot) else { return };
         let Started { operation, name, prefix, is_after_faults, .. } = started;
-        let cannot_start = status.code().is_some_and(|it| CANNOT_START.contains(&it));
+        let cannot_start = lacks_a_program(status);
         let text = format!("`{name}` on n{} {how}", me + 1);
         execution.note((name, status.code()));
         if status.success() {

@@ -1,7 +1,7 @@
 //! The history that the user's own checker reads: requests, replies, events and faults, in their order.
 
-use misrule_workloads::is_rounded;
-use misrule_world::observe::{self, Datum};
+use misrule_workloads::{datum, is_rounded};
+use misrule_world::observe;
 use misrule_world::{Call, NodeId};
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -91,20 +91,6 @@ pub(crate) struct History {
     pub(crate) has_success: bool,
 }
 
-fn datum(value: Value) -> Datum {
-    match value {
-        Value::Null => Datum::None,
-        Value::Bool(value) => Datum::Bool(value),
-        // TLA+ has no fractions.
-        Value::Number(number) => {
-            number.as_i64().map_or_else(|| Datum::Text(number.to_string().into()), Datum::Int)
-        }
-        Value::String(text) => Datum::Text(text.into()),
-        Value::Array(items) => Datum::sequence(items.into_iter().map(datum)),
-        Value::Object(fields) => Datum::record(fields.into_iter().map(|(name, value)| (name, datum(value)))),
-    }
-}
-
 impl History {
     pub(crate) fn push(&mut self, now: Duration, entry: Entry) {
         let entry = Entry { time: now.as_millis() as u64, ..entry };
@@ -124,7 +110,7 @@ impl History {
     /// Gives a specification the entries that it has not seen, as events.
     pub(crate) fn show(&mut self) {
         for line in self.text[self.shown..].lines() {
-            observe::event(ACTION, || vec![datum(serde_json::from_str(line).expect("`push` wrote it"))]);
+            observe::event(ACTION, || vec![datum(&serde_json::from_str(line).expect("`push` wrote it"))]);
         }
         self.shown = self.text.len();
     }

@@ -74,11 +74,6 @@ impl RecoveryDriver {
         Self { begun, core: core.into(), ..Self::default() }
     }
 
-    /// A step has failed, which ends the phase.
-    pub(crate) fn note_failure(&self, execution: &mut Execution) {
-        self.count_end(execution);
-    }
-
     pub(crate) fn is_writing(&self) -> bool {
         matches!(self.stage, Stage::Writing)
     }
@@ -132,8 +127,8 @@ impl RecoveryDriver {
         })
     }
 
-    /// Call it once when the phase has its verdict.
-    fn count_end(&self, execution: &mut Execution) {
+    /// Call it once when the phase has its verdict, or a step has failed.
+    pub(crate) fn count_end(&self, execution: &mut Execution) {
         execution.server_counts.overtimes_ended +=
             u64::from(self.overtime.has_begun() && !cancel::requested());
     }

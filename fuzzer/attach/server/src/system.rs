@@ -11,6 +11,7 @@ use crate::snapshot::ClusterCopy;
 use crate::waits;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
+use misrule_launch::own_call;
 use misrule_models::stable_hash;
 use misrule_tracer::{Inexact, Series};
 use misrule_workloads::Counts;
@@ -18,7 +19,7 @@ use misrule_world::inspect::Inspector;
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
     BootError, Call, Choice, Cluster, Context, DiskImage, Enabled, Fields, Input, Messages, NodeId,
-    ServerCounts, ServerFault, System, Timing, Violation, Vocabulary, bits, machine, mix, outside,
+    ServerCounts, ServerFault, System, Timing, Violation, Vocabulary, bits, machine, mix,
 };
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -268,12 +269,6 @@ impl NodeStep<'_> {
         self.settle();
         self.end();
     }
-}
-
-/// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its
-/// panic is no failure of the server.
-fn own_call<R>(run: impl FnOnce() -> R) -> R {
-    machine::own_code(|| outside(run))
 }
 
 impl Servers {

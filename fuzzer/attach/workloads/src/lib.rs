@@ -19,10 +19,11 @@ mod topology;
 mod txn;
 mod unique_ids;
 
-pub use counts::{Counts, ExecutionCounter};
+pub use counts::{Counts, Undecided};
 pub use lin_kv::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
 pub use settings::numbering;
 
+use misrule_world::observe::Datum;
 use misrule_world::{Answer, NodeId, Numbering, Operation, Setting, Settings, Violation};
 use serde_json::Value;
 
@@ -59,6 +60,20 @@ pub fn is_rounded(value: &Value) -> bool {
         Value::Array(parts) => parts.iter().any(is_rounded),
         Value::Object(parts) => parts.values().any(is_rounded),
         _ => value.is_f64() && value.as_f64().is_some_and(|number| number.abs() >= 2_f64.powi(63)),
+    }
+}
+
+/// A JSON value for a specification. TLA+ has only integers, so other numbers become strings.
+pub fn datum(value: &Value) -> Datum {
+    match value {
+        Value::Null => Datum::None,
+        Value::Bool(value) => Datum::Bool(*value),
+        Value::Number(number) => number.as_i64().map_or_else(|| number.to_string().into(), Datum::Int),
+        Value::String(text) => text.clone().into(),
+        Value::Array(values) => Datum::sequence(values.iter().map(datum)),
+        Value::Object(fields) => {
+            Datum::record(fields.iter().map(|(name, value)| (name.clone(), datum(value))))
+        }
     }
 }
 

@@ -6,11 +6,11 @@ use crate::log::Reader;
 use crate::process::{NodeError, Race};
 use crate::protocol::{Address, summarize};
 use crate::repeats::IoHash;
+use misrule_launch::lacks_a_program;
 use misrule_world::{BootError, Context, cancel, machine};
 use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::process::ExitStatus;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -22,12 +22,6 @@ const RESTART: Duration = Duration::from_secs(1);
 const STAGGER: Duration = Duration::from_millis(1);
 /// At most this many messages to and from services are delivered while a node starts.
 const EXCHANGES_MAX: usize = 200;
-
-/// Whether a node's exit code is the one that shells, `env` and the loader use if they cannot find or run a
-/// program.
-fn lacks_a_program(status: ExitStatus) -> bool {
-    matches!(status.code(), Some(126 | 127))
-}
 
 /// Whether a node's log says that it has run out of descriptors, memory, threads or processes.
 fn names_a_shortage(log: &str) -> bool {

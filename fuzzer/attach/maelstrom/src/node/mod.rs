@@ -16,11 +16,12 @@ use crate::protocol::{Address, Directory};
 use crate::repeats::IoHash;
 use crate::services::STATES;
 use exchanges::Exchanges;
+use misrule_launch::own_call;
 use misrule_workloads::Entry;
 use misrule_world::machine::own_code;
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
-    BootError, Context, DrawName, Fields, Input, NodeId, Settings, System, Timing, Vocabulary, log, outside,
+    BootError, Context, DrawName, Fields, Input, NodeId, Settings, System, Timing, Vocabulary, log,
 };
 use serde_json::Value;
 use std::cell::RefCell;
@@ -159,12 +160,6 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Setting
         asks_once: true,
         ..Vocabulary::default()
     }
-}
-
-/// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its
-/// panic is no failure of the program.
-fn own_call<R>(run: impl FnOnce() -> R) -> R {
-    own_code(|| outside(run))
 }
 
 impl System for Nodes {

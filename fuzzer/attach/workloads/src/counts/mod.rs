@@ -2,8 +2,9 @@
 
 mod stable;
 
+use crate::Workload;
 use misrule_tracer::Inexact;
-use misrule_world::{Operation, Requests, Traffic};
+use misrule_world::{Operation, Requests, Traffic, cancel};
 use serde_json::Value;
 use stable::StableLatencies;
 use std::collections::BTreeMap;
@@ -94,23 +95,35 @@ impl Counts {
     }
 }
 
-/// Counts the executions in which something has happened.
+/// Counts the executions in which the workload's checker has given up, and those in which misrule has stopped
+/// watching a node.
 #[derive(Clone, Default)]
-pub struct ExecutionCounter {
-    /// The number of such executions.
-    pub count: u64,
-    has_this_one: bool,
+pub struct Undecided {
+    /// For the workload, and for `node-settles`: the count, and whether it includes this execution.
+    checks: [(u64, bool); 2],
 }
 
-impl ExecutionCounter {
+impl Undecided {
     /// Begins a new execution.
     pub fn begin(&mut self) {
-        self.has_this_one = false;
+        self.checks = self.checks.map(|(count, _)| (count, false));
     }
 
-    /// Counts the current execution, at most once, if the event has happened.
-    pub fn note(&mut self, has_happened: bool) {
-        self.count += u64::from(has_happened && !self.has_this_one);
-        self.has_this_one |= has_happened;
+    /// Counts the execution, at most once for each reason. One that the end of a campaign cuts short does not
+    /// count.
+    pub fn note(&mut self, workload: &dyn Workload, is_unwatched: bool) {
+        for ((count, is_counted), holds) in
+            self.checks.iter_mut().zip([workload.is_undecided(), is_unwatched])
+        {
+            if holds && !*is_counted && !cancel::requested() {
+                *count += 1;
+                *is_counted = true;
+            }
+        }
+    }
+
+    /// Each check with its count.
+    pub fn counts(&self) -> [(&'static str, u64); 2] {
+        [("workload", self.checks[0].0), ("node-settles", self.checks[1].0)]
     }
 }
