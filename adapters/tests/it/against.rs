@@ -2,19 +2,14 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, PROGRAM, json, text};
 use serde_json::Value;
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_misrule");
 const GATE: &str = "fuzz two-phase-commit --seed 1 --against base --json";
 
 fn with_script(script: &str) -> Folder {
     let folder = Folder::new("against");
-    let path = folder.path().join("base");
-    fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
+    folder.write_script("base", script);
     folder
 }
 
@@ -39,13 +34,12 @@ fn assert_all(told: &Value, verdict: &str, says: &str) {
 #[ignore = "slow"]
 fn a_failure_that_the_base_has_is_reported_and_the_search_goes_on() {
     let folder = with_base("");
-    let gate =
-        |flags: &str| json(&folder.run(&format!("{GATE} --set bug=ignore-no-vote --steps 6000 {flags}")));
+    let gate = |flags: &str| folder.json(&format!("{GATE} --set bug=ignore-no-vote --steps 6000 {flags}"));
     let [alone, shared] = ["--workers 0", "--workers 2 --out run"].map(gate);
     assert_all(&alone, "pass", "has this failure too");
     assert!(alone["steps"].as_u64() >= Some(6000), "{alone}");
     assert_eq!(alone["failures"][0]["id"], shared["failures"][0]["id"]);
-    assert_all(&json(&folder.run("fuzz --resume run --steps 9000 --json")), "pass", "has this failure too");
+    assert_all(&folder.json("fuzz --resume run --steps 9000 --json"), "pass", "has this failure too");
     assert!(text(&folder.run("keep run").stdout).contains("now excuses"));
 }
 
@@ -53,7 +47,7 @@ fn a_failure_that_the_base_has_is_reported_and_the_search_goes_on() {
 #[ignore = "slow"]
 fn a_schedule_that_has_drifted_is_repaired_on_the_base() {
     let folder = with_base("s/ Prepare / Invite /");
-    let told = json(&folder.run(&format!("{GATE} --set bug=ignore-no-vote --steps 2000 --workers 1")));
+    let told = folder.json(&format!("{GATE} --set bug=ignore-no-vote --steps 2000 --workers 1"));
     assert_all(&told, "pass", "slightly different steps");
 }
 
@@ -80,8 +74,8 @@ fn an_open_bug_excuses_no_failure_that_has_come_with_the_change() {
     for (edit, verdict) in [("", "pass"), ("s/ Prepare / Invite /", "pass"), ("/^set bug=/d", "fail")] {
         let folder = with_base(edit);
         folder.run(&format!("fuzz two-phase-commit --seed 1 --out night {flags}"));
-        assert!(folder.run("keep night --bug open").status.success());
-        let told = json(&folder.run(&format!("{GATE} {flags}")));
+        folder.expect("keep night --bug open", 0);
+        let told = folder.json(&format!("{GATE} {flags}"));
         let [bug, unlike] = ["bug", "unlike"].map(|key| told["failures"][0][key].as_str());
         let says = if verdict == "pass" { "open" } else { "not the bug open: it has come with the change" };
         assert!(told["verdict"] == verdict && bug.or(unlike) == Some(says), "{told}");
@@ -105,7 +99,7 @@ fn a_failure_keeps_its_minimal_schedule_when_the_base_answers_after_the_time() {
     let waits = "case \"$*\" in *--repair*) sleep 7 ;; esac";
     let edits = "[ \"$1\" != regress ] || sed -i '/^set bug=/d' \"$2\"";
     let folder = with_script(&format!("{waits}\n{edits}\nexec '{PROGRAM}' \"$@\""));
-    let told = json(&folder.run(&format!("{GATE} --set bug=ignore-no-vote --time 1s --workers 1")));
+    let told = folder.json(&format!("{GATE} --set bug=ignore-no-vote --time 1s --workers 1"));
     assert_all(&told, "fail", "passes these steps");
     assert_eq!(told["failures"][0]["minimal"], true);
 }
@@ -128,8 +122,7 @@ fn a_base_that_cannot_answer_is_refused_before_the_search() {
         ("echo 'error: unknown target' >&2; exit 64", "base", "--against base: unknown target"),
     ] {
         let folder = with_script(script);
-        let output = folder.run(&format!("fuzz two-phase-commit --steps 100 --against {base}"));
-        assert!(output.status.code() == Some(64) && text(&output.stderr).contains(says), "{output:?}");
-        assert!(!folder.path().join("runs").exists());
+        folder.expect_err(&format!("fuzz two-phase-commit --steps 100 --against {base}"), 64, says);
+        assert!(!folder.at("runs").exists());
     }
 }

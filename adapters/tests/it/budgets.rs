@@ -4,8 +4,8 @@
 #![cfg(target_os = "linux")]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text, until};
-use rustix::process::{Pid, Signal, kill_process};
+use crate::common::{Folder, entries, json, signal, text, until};
+use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -29,14 +29,13 @@ impl Nodes {
     }
 
     fn await_mark(&self, mark: &str) {
-        assert!(until(|| self.0.path().join(mark).exists()), "no node has left the mark `{mark}`");
+        assert!(until(|| self.0.at(mark).exists()), "no node has left the mark `{mark}`");
     }
 
     /// The directory of the only failure.
     fn failure(&self) -> PathBuf {
-        let all: Vec<_> = fs::read_dir(self.0.path().join("r/failures")).unwrap().flatten().collect();
-        assert_eq!(all.len(), 1, "{all:?}");
-        all[0].path()
+        let [only] = entries(self.0.at("r/failures")).try_into().unwrap();
+        only
     }
 
     fn read(&self, file: &str) -> String {
@@ -70,8 +69,8 @@ fn ended(mut child: Child) -> Output {
     output
 }
 
-fn signalled(child: Child, signal: Signal) -> Output {
-    kill_process(Pid::from_child(&child), signal).unwrap();
+fn signalled(child: Child, ending: Signal) -> Output {
+    signal(&child, ending);
     ended(child)
 }
 
@@ -83,11 +82,7 @@ fn a_failure_that_never_repeats_is_reported_with_its_own_log() {
         let output = ended(start(nodes.fuzz("lies-once", &format!("--workers {workers} --steps-max 20"))));
         let record = nodes.record();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
-        assert_eq!(
-            (&record["class"], &record["replayed"]),
-            (&"implementation".into(), &0.into()),
-            "{record}"
-        );
+        assert!(record["class"] == "implementation" && record["replayed"] == 0, "{record}");
         let says_so = record["evidence"].as_str().unwrap().contains("replays do not always fail");
         assert_eq!(says_so, record["replays"] != 0, "{record}");
         for file in ["log.txt", "found-log.txt", "failure.html"] {
@@ -102,7 +97,7 @@ fn a_failure_that_never_repeats_is_reported_with_its_own_log() {
 fn the_status_counts_states_during_the_first_task() {
     let nodes = Nodes::new("states");
     // Then no node lies.
-    fs::create_dir(nodes.0.path().join("lied")).unwrap();
+    fs::create_dir(nodes.0.at("lied")).unwrap();
     let campaign = start(nodes.fuzz("lies-once", "--workers 1 --steps-max 20 --time 5m"));
     let mut status = Value::Null;
     let has_run = until(|| {
@@ -130,17 +125,17 @@ fn a_crash_shows_its_panic_as_text_wherever_it_is_told() {
     assert!(record["message"].as_str().unwrap().contains("\npanic: THE REASON"), "{record}");
     // The log has the number of the process, which differs in a replay.
     let path = record["path"].as_str().unwrap();
-    let replayed = json(&nodes.0.run(&format!("replay {path} --json")));
+    let replayed = nodes.0.json(&format!("replay {path} --json"));
     assert_eq!(replayed["fingerprint"], record["fingerprint"]);
     assert_ne!(replayed["message"], record["message"]);
-    assert!(nodes.0.run(&format!("keep {path} --name crash")).status.success());
-    let kept = nodes.0.path().join("corpus/echo/crash.schedule");
+    nodes.0.expect(&format!("keep {path} --name crash"), 0);
+    let kept = nodes.0.at("corpus/echo/crash.schedule");
     let schedule = fs::read_to_string(&kept).unwrap();
     assert!(!schedule.contains("in handler"), "{schedule}");
     let expect = schedule.lines().find(|line| line.starts_with("expect ")).unwrap();
     fs::write(&kept, schedule.replace(expect, "expect pass")).unwrap();
-    assert_eq!(nodes.0.run("regress --junit junit.xml").status.code(), Some(1));
-    let junit = fs::read_to_string(nodes.0.path().join("junit.xml")).unwrap();
+    nodes.0.expect("regress --junit junit.xml", 1);
+    let junit = nodes.0.read("junit.xml");
     assert!(junit.contains("node-runs") && !junit.contains("<b>"), "{junit}");
 }
 
@@ -149,7 +144,7 @@ fn no_minimize_runs_nothing_after_the_failure() {
     let nodes = Nodes::new("no-minimize");
     let output = ended(start(nodes.fuzz("lies-then-sleeps", "--workers 1 --no-minimize --json")));
     assert_eq!(json(&output)["failures"][0]["replays"], 0, "{output:?}");
-    assert!(!nodes.0.path().join("sleeps").exists());
+    assert!(!nodes.0.at("sleeps").exists());
 }
 
 #[test]
@@ -158,27 +153,23 @@ fn minimizing_gives_up_on_slow_nodes() {
     let nodes = Nodes::new("slow");
     let output = ended(start(nodes.fuzz("lies-then-sleeps", "--workers 1 --json")));
     let told = json(&output);
-    assert_eq!(
-        (&told["verdict"], &told["failures"][0]["minimal"]),
-        (&"fail".into(), &false.into()),
-        "{told}"
-    );
+    assert!(told["verdict"] == "fail" && told["failures"][0]["minimal"] == false, "{told}");
     assert!(nodes.read("log.txt").contains("about to lie"));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_signal_while_minimizing_saves_the_failure_and_leaves_no_node() {
-    for (workers, signal) in [(0, Signal::TERM), (1, Signal::INT)] {
+    for (workers, ending) in [(0, Signal::TERM), (1, Signal::INT)] {
         let nodes = Nodes::new(&format!("signal-{workers}"));
         let campaign = start(nodes.fuzz("lies-then-sleeps", &format!("--workers {workers} --stop-after 0")));
         nodes.await_mark("sleeps");
         // `timeout` signals its child, and then the process group.
-        for _ in (0..100).filter(|_| signal == Signal::TERM) {
-            kill_process(Pid::from_child(&campaign), signal).unwrap();
+        for _ in (0..100).filter(|_| ending == Signal::TERM) {
+            signal(&campaign, ending);
             std::thread::yield_now();
         }
-        let output = signalled(campaign, signal);
+        let output = signalled(campaign, ending);
         assert_eq!(output.status.code(), Some(130), "{output:?}");
         assert!(
             text(&output.stdout).contains("FAILED") && nodes.read("log.txt").contains("about to lie"),
@@ -195,11 +186,7 @@ fn time_ends_a_step_that_waits_and_blames_nobody() {
         let nodes = Nodes::new(&format!("time-{workers}"));
         let output = ended(start(nodes.fuzz("sleeps", &format!("--workers {workers} --time 1s --json"))));
         let told = json(&output);
-        assert_eq!(
-            (&told["verdict"], &told["failures"]),
-            (&"unknown".into(), &Value::from([""; 0])),
-            "{told}"
-        );
+        assert!(told["verdict"] == "unknown" && told["failures"] == Value::from([""; 0]), "{told}");
         nodes.assert_none_is_left();
     }
 }
@@ -210,8 +197,8 @@ fn signals_end_every_command_that_replays() {
     let nodes = Nodes::new("commands");
     ended(start(nodes.fuzz("lies-then-sleeps", "--workers 0 --no-minimize")));
     let path = nodes.record()["path"].as_str().unwrap().to_owned();
-    assert!(nodes.0.run(&format!("keep {path}")).status.success());
-    fs::rename(nodes.0.path().join("r"), nodes.0.path().join("before")).unwrap();
+    nodes.0.expect(&format!("keep {path}"), 0);
+    fs::rename(nodes.0.at("r"), nodes.0.at("before")).unwrap();
     let path = path.replacen("r/", "before/", 1);
     let lines = [format!("replay {path}"), format!("minimize {path}"), "regress".to_owned()];
     let campaign = nodes.fuzz("lies-then-sleeps", "--workers 1");
@@ -222,7 +209,7 @@ fn signals_end_every_command_that_replays() {
         assert!(matches!(output.status.code(), None | Some(130)), "{output:?}");
         assert!(!text(&output.stdout).contains("FAILED"), "{output:?}");
         nodes.assert_none_is_left();
-        fs::remove_file(nodes.0.path().join("sleeps")).unwrap();
+        fs::remove_file(nodes.0.at("sleeps")).unwrap();
     }
 }
 
@@ -281,13 +268,12 @@ fn a_long_search_in_a_step_ends_with_the_time() {
 fn a_long_search_in_a_step_is_no_hang() {
     let folder = Folder::new("budgets-searches");
     let schedule = crate::regress::misbehaving("searches", "expect pass");
-    fs::write(folder.path().join("long.schedule"), schedule).unwrap();
+    folder.write("long.schedule", schedule);
     for line in [
         "fuzz canary-passes --set misbehaves=searches --seed 1 --executions 24 --workers 1",
         "check canary-passes --set misbehaves=searches --faults none --steps 20000 --executions 1",
         "regress long.schedule --workers 1",
     ] {
-        let output = folder.run(&format!("{line} --hang-after 1s"));
-        assert_eq!(output.status.code(), Some(0), "{line}: {output:?}");
+        folder.expect(&format!("{line} --hang-after 1s"), 0);
     }
 }

@@ -2,17 +2,13 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, Server, until};
+use crate::common::{Folder, PROGRAM, Server, signal, text, until};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-
-fn json(folder: &Folder, line: &str) -> Value {
-    crate::common::json(&folder.run(line))
-}
 
 /// Starts a program whose standard output is kept.
 fn start(command: &mut Command) -> Child {
@@ -58,19 +54,19 @@ fn nightly_a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on(
              --no-minimize --workers 2 \
              --memory 300 --hang-after {hang_after} --json"
         );
-        let told = json(&folder, &line);
+        let told = folder.json(&line);
         let failures = told["failures"].as_array().unwrap();
         assert_eq!(failures.len(), 1, "{misdeed}: {failures:?}");
         assert_eq!(failures[0]["property"], property, "{misdeed}: {failures:?}");
         assert_eq!(told["executions"], 24, "{misdeed}");
-        let schedule = folder.path().join(failures[0]["path"].as_str().unwrap());
+        let schedule = folder.at(failures[0]["path"].as_str().unwrap());
         assert!(schedule.exists(), "{}", schedule.display());
         if misdeed == "aborts" {
             let file = schedule.display();
-            let told = json(&folder, &format!("minimize {file} --out small.schedule --json"));
+            let told = folder.json(&format!("minimize {file} --out small.schedule --json"));
             let [before, after] = ["steps_before", "steps_minimized"].map(|key| told[key].as_u64().unwrap());
             assert!(after > 0 && after * 3 < before * 2 && told["minimal"] == true, "{told}");
-            assert_eq!(json(&folder, "replay small.schedule --json")["verdict"], "fail");
+            assert_eq!(folder.json("replay small.schedule --json")["verdict"], "fail");
         }
     }
 }
@@ -82,9 +78,9 @@ const CAMPAIGN: &str = "fuzz small-raft --set bug=vote-not-durable --seed 7 --ex
 #[ignore = "needs /proc"]
 fn kills_do_not_change_the_result() {
     let folder = Folder::new("kills");
-    let alone = json(&folder, &format!("{CAMPAIGN} --workers 0"));
+    let alone = folder.json(&format!("{CAMPAIGN} --workers 0"));
     assert!(!alone["failures"].as_array().unwrap().is_empty());
-    let run = folder.path().join("killed");
+    let run = folder.at("killed");
     let mut line = format!("{CAMPAIGN} --workers 2 --out killed");
     // Each kill is followed by new results, so none hits a finished campaign.
     for round in 0..4 {
@@ -119,12 +115,12 @@ fn kills_do_not_change_the_result() {
 fn two_machines_get_the_result_of_one_though_the_server_forgets_everything() {
     let folder = Folder::new("machines");
     let server = Server::start(&folder);
-    let alone = json(&folder, &format!("{CAMPAIGN} --workers 0"));
+    let alone = folder.json(&format!("{CAMPAIGN} --workers 0"));
     let url = server.url("both");
     let names = ["one", "two"];
     let machines = names
         .map(|name| start(&mut folder.command(&format!("{CAMPAIGN} --workers 1 --join {url} --out {name}"))));
-    let runs = names.map(|name| folder.path().join(name));
+    let runs = names.map(|name| folder.at(name));
     for run in &runs {
         advances(run, &BTreeSet::new());
     }
@@ -141,15 +137,12 @@ fn two_machines_get_the_result_of_one_though_the_server_forgets_everything() {
         }
         assert_eq!(told["failures"].as_array().unwrap().len(), alone["failures"].as_array().unwrap().len());
     }
-    let pulled = json(&folder, &format!("pull {url} --json"));
+    let pulled = folder.json(&format!("pull {url} --json"));
     assert_eq!(pulled["failures"].as_array().unwrap().len(), alone["failures"].as_array().unwrap().len());
     let late = folder.run(&format!("{CAMPAIGN} --workers 1 --join {url} --out late"));
-    assert!(String::from_utf8_lossy(&late.stderr).contains("had ended before this run began"), "{late:?}");
+    assert!(text(&late.stderr).contains("had ended before this run began"), "{late:?}");
     assert!(!late.status.success(), "a run that has searched nothing must not pass");
-    let other = format!("{CAMPAIGN} --contract fifo --join {url}");
-    let refused = folder.run(&other);
-    let text = String::from_utf8_lossy(&refused.stderr).into_owned();
-    assert!(refused.status.code() == Some(64) && text.contains("contract"), "{text}");
+    folder.expect_err(&format!("{CAMPAIGN} --contract fifo --join {url}"), 64, "contract");
 }
 
 #[test]
@@ -160,8 +153,8 @@ fn pull_counts_what_the_campaign_has_counted() {
     for (name, flags) in [("budget", "--steps 300000"), ("failure", "--set bug=stale-vote-counted")] {
         let url = server.url(name);
         let ran =
-            json(&folder, &format!("fuzz two-phase-commit --seed 3 --workers 2 --join {url} {flags} --json"));
-        let pulled = json(&folder, &format!("pull {url} --json"));
+            folder.json(&format!("fuzz two-phase-commit --seed 3 --workers 2 --join {url} {flags} --json"));
+        let pulled = folder.json(&format!("pull {url} --json"));
         for part in ["corpus_digest", "executions", "steps", "verdict"] {
             assert_eq!(pulled[part], ran[part], "{name}: {part}");
         }
@@ -173,7 +166,7 @@ fn saves_its_results_on_sigterm(shell: &str, script: &str) {
     let folder = Folder::new(shell);
     let server = Server::start(&folder);
     let url = server.url("nightly");
-    let ours = Path::new(env!("CARGO_BIN_EXE_misrule")).parent().unwrap();
+    let ours = Path::new(PROGRAM).parent().unwrap();
     let path = format!("{}:{}", ours.display(), std::env::var("PATH").unwrap());
     let mut command = Command::new(shell);
     // A script that drops the signal must not leave a campaign of hours behind.
@@ -182,13 +175,13 @@ fn saves_its_results_on_sigterm(shell: &str, script: &str) {
     let job = start(command.env("PATH", path).env("MISRULE_REDIS", &url).current_dir(folder.path()));
     assert!(until(|| server.ask(&["keys", "*results*"]).contains("results")), "the job does not work");
     // A result counts only once those of all earlier tasks are there.
-    assert!(until(|| json(&folder, &format!("pull {url} --json"))["executions"].as_u64() > Some(0)));
-    kill_process(Pid::from_child(&job), Signal::TERM).unwrap();
+    assert!(until(|| folder.json(&format!("pull {url} --json"))["executions"].as_u64() > Some(0)));
+    signal(&job, Signal::TERM);
     let output = job.wait_with_output().unwrap();
     let summary = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.code() == Some(130) && summary.contains("interrupted"), "{output:?}");
     // It is `unknown` if a machine has vanished with results.
-    let pulled = json(&folder, &format!("pull {url} --json"));
+    let pulled = folder.json(&format!("pull {url} --json"));
     assert!(matches!(pulled["verdict"].as_str(), Some("pass" | "fail")), "{pulled}");
 }
 
@@ -223,16 +216,15 @@ fn kubernetes_retries_a_pod_only_if_its_campaign_did_not_finish() {
 #[ignore = "slow"]
 fn a_folder_is_for_one_campaign() {
     let folder = Folder::new("refused");
-    json(&folder, "fuzz canary-passes --seed 1 --executions 500 --workers 1 --out run --json");
+    folder.json("fuzz canary-passes --seed 1 --executions 500 --workers 1 --out run --json");
     let refused = |line: &str, part: &str| {
         let output = folder.run(line);
-        let text = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(!output.status.success() && text.contains(part), "{line}: {text}");
+        assert!(!output.status.success() && text(&output.stderr).contains(part), "{line}: {output:?}");
     };
     refused("fuzz --resume run --seed 2", "seed");
     refused("fuzz small-raft --resume run", "small-raft");
     refused("fuzz --resume nowhere", "nowhere");
-    let state = folder.path().join("run/campaign.toml");
+    let state = folder.at("run/campaign.toml");
     std::fs::write(&state, "[campaign]\ntarget = \"canary-passes\"\nsede = 1\n").unwrap();
     refused("fuzz --resume run", "campaign.toml:3:1");
     assert!(Path::new(&state).exists());

@@ -4,9 +4,10 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::common::{Folder, entries, json, program_of, text};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Output};
 
 /// The folders below `checkers/` and the checker that each is about.
 const PAIRS: [(&str, &str); 58] = [
@@ -84,46 +85,28 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/checkers")
 }
 
-/// The program that has the target of a schedule: the binary, or an example beside it.
-fn program(schedule: &Path) -> PathBuf {
-    let ours = Path::new(env!("CARGO_BIN_EXE_misrule"));
-    let text = std::fs::read_to_string(schedule).unwrap();
-    let examples = [
-        ("misbehaves", "misrule-adapters"),
-        ("openraft", "misrule-openraft"),
-        ("tokio-kv", "misrule-tokio-kv"),
-    ];
-    for (example, package) in examples {
-        if text.contains(&format!("\ntarget {example} ")) {
-            let program = ours.parent().unwrap().join("examples").join(example);
-            assert!(program.exists(), "not built: cargo build -p {package} --example {example}");
-            return program;
-        }
-    }
-    ours.to_owned()
-}
-
-/// What a command prints as JSON.
-fn json(command: &mut Command) -> Value {
-    let output = command.output().unwrap();
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
+/// Runs a command in the program that has the target of a schedule.
+fn run_for(schedule: &Path, words: &[&str]) -> Output {
+    let program = program_of(&std::fs::read_to_string(schedule).unwrap());
+    Command::new(program).args(words).output().unwrap()
 }
 
 fn replay(schedule: &Path) -> Value {
-    json(Command::new(program(schedule)).args(["replay", "--json"]).arg(schedule))
+    json(&run_for(schedule, &["replay", "--json", schedule.to_str().unwrap()]))
+}
+
+#[track_caller]
+fn assert_exact(shown: &Value, verdict: &str, checker: Option<&str>) {
+    assert!(shown["verdict"] == verdict && shown["checker"] == Value::from(checker), "{shown:#}");
+    assert!(shown["skipped"] == 0 && shown["notes"] == Value::from([""; 0]), "{shown:#}");
 }
 
 #[test]
 fn every_folder_is_a_pair() {
-    let mut found: Vec<String> = std::fs::read_dir(folder())
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
-        .collect();
-    found.sort();
-    assert_eq!(found, PAIRS.map(|(name, _)| name));
-    for name in found {
+    assert_eq!(entries(folder()), PAIRS.map(|(name, _)| folder().join(name)));
+    for (name, _) in PAIRS {
         for kind in ["fails.schedule", "passes.schedule"] {
-            assert!(folder().join(&name).join(kind).exists(), "{name} has no {kind}");
+            assert!(folder().join(name).join(kind).exists(), "{name} has no {kind}");
         }
     }
 }
@@ -134,18 +117,9 @@ fn checkers_fail_what_they_must() {
     for (name, checker) in PAIRS.into_iter().filter(|(name, _)| !ELSEWHERE.contains(name)) {
         let schedule = folder().join(name).join("fails.schedule");
         let shown = replay(&schedule);
-        assert_eq!(
-            (shown["verdict"].as_str(), shown["checker"].as_str()),
-            (Some("fail"), Some(checker)),
-            "{shown:#}"
-        );
-        assert_eq!(
-            (shown["skipped"].as_u64(), &shown["notes"]),
-            (Some(0), &Value::from([""; 0])),
-            "{shown:#}"
-        );
+        assert_exact(&shown, "fail", Some(checker));
         // Failures of models are known by their checker.
-        let listed = json(Command::new(program(&schedule)).args(["list", "--json"]));
+        let listed = json(&run_for(&schedule, &["list", "--json"]));
         let mut targets = listed["targets"].as_array().unwrap().iter();
         let target = targets.find(|target| target["target"] == shown["target"]).unwrap();
         let known = target["properties"].as_array().unwrap();
@@ -166,9 +140,8 @@ fn failures_are_explained_by_steps_that_matter() {
         assert!(!steps.is_empty() && !told["class"].is_null(), "{name}: {told:#}");
         shown += steps.len();
         all += told["steps"].as_u64().unwrap();
-        let text = Command::new(program(&schedule)).arg("replay").arg(&schedule).output().unwrap();
-        let text = String::from_utf8(text.stdout).unwrap();
-        let report = text.rsplit_once("\nall steps").unwrap().0;
+        let replayed = text(&run_for(&schedule, &["replay", schedule.to_str().unwrap()]).stdout);
+        let report = replayed.rsplit_once("\nall steps").unwrap().0;
         assert!(report.lines().all(|line| line.chars().count() < 80), "{report}");
     }
     assert!(shown as u64 * 2 < all, "{shown} of {all} steps are shown");
@@ -185,21 +158,15 @@ fn an_explanation_shows_the_call_that_a_crash_interrupts() {
 #[ignore = "slow"]
 fn checkers_pass_what_they_must() {
     for (name, _) in PAIRS {
-        let shown = replay(&folder().join(name).join("passes.schedule"));
-        assert_eq!((shown["verdict"].as_str(), &shown["checker"]), (Some("pass"), &Value::Null), "{shown:#}");
-        assert_eq!(
-            (shown["skipped"].as_u64(), &shown["notes"]),
-            (Some(0), &Value::from([""; 0])),
-            "{shown:#}"
-        );
+        assert_exact(&replay(&folder().join(name).join("passes.schedule")), "pass", None);
     }
 }
 
 /// Sound nodes at faults inside their calls, which a checker or a mapping could mistake for a bug.
 #[test]
 fn interrupted_calls_are_no_failures() {
-    for entry in std::fs::read_dir(folder().join("../interrupted")).unwrap() {
-        let shown = replay(&entry.unwrap().path());
+    for schedule in entries(folder().join("../interrupted")) {
+        let shown = replay(&schedule);
         assert_eq!((&shown["verdict"], &shown["skipped"]), (&"pass".into(), &0.into()), "{shown:#}");
     }
 }
@@ -217,8 +184,7 @@ fn nightly_schedules_of_hard_bugs_fail_only_with_their_bug() {
         };
         assert!(planted.join(format!("{bug}.schedule")).exists(), "{bug} has no schedule");
     }
-    for entry in std::fs::read_dir(planted).unwrap() {
-        let schedule = entry.unwrap().path();
+    for schedule in entries(planted) {
         let shown = replay(&schedule);
         assert_eq!((&shown["verdict"], &shown["skipped"]), (&"fail".into(), &0.into()), "{shown:#}");
         let setting = format!("set bug={}\n", schedule.file_stem().unwrap().display());
@@ -233,16 +199,12 @@ fn nightly_schedules_of_hard_bugs_fail_only_with_their_bug() {
 #[test]
 fn a_corpus_entry_that_behaves_otherwise_is_a_failure() {
     for (kind, failures) in [("fails", 1), ("passes", 0)] {
-        let work = std::env::temp_dir().join(format!("misrule-checkers-{}-{kind}", std::process::id()));
-        std::fs::create_dir_all(work.join("corpus/canary-passes")).unwrap();
-        let schedule = folder().join("regression").join(format!("{kind}.schedule"));
-        std::fs::copy(schedule, work.join("corpus/canary-passes/entry.schedule")).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
-        let words = "fuzz canary-passes --seed 1 --executions 1 --json --quiet".split(' ');
-        let shown = json(command.args(words).current_dir(&work));
+        let project = Folder::new(&format!("checkers-{kind}"));
+        let schedule = std::fs::read(folder().join(format!("regression/{kind}.schedule"))).unwrap();
+        project.write("corpus/canary-passes/entry.schedule", schedule);
+        let shown = project.json("fuzz canary-passes --seed 1 --executions 1 --json --quiet");
         let found = shown["failures"].as_array().unwrap();
         assert_eq!(found.len(), failures, "{shown:#}");
         assert!(found.iter().all(|failure| failure["checker"] == "regression"), "{shown:#}");
-        std::fs::remove_dir_all(&work).unwrap();
     }
 }

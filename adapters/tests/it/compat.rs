@@ -2,17 +2,15 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, ROOT, json, program_of, text};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
 use std::process::Command;
 
 /// Unpacks a bundle of `tests/compat/` into a folder, and returns the text of each file by its path.
 pub(crate) fn unpack(bundle: &str, folder: &Folder) -> BTreeMap<String, String> {
-    let all =
-        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat").join(bundle)).unwrap();
+    let all = fs::read_to_string(format!("{ROOT}/adapters/tests/compat/{bundle}")).unwrap();
     let mut files: Vec<(String, String)> = Vec::new();
     for line in all.split_inclusive('\n').skip(1) {
         match line.strip_prefix("==> ") {
@@ -21,9 +19,7 @@ pub(crate) fn unpack(bundle: &str, folder: &Folder) -> BTreeMap<String, String> 
         }
     }
     for (name, content) in &files {
-        let path = folder.path().join(name);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, content).unwrap();
+        folder.write(name, content);
     }
     files.into_iter().collect()
 }
@@ -32,15 +28,10 @@ fn header<'a>(schedule: &'a str, key: &str) -> Option<&'a str> {
     schedule.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next())
 }
 
-/// Runs a command on a schedule, in the program that has its target: the binary, or an example beside it.
+/// Runs a command on a schedule, in the program that has its target.
 fn on(folder: &Folder, command: &str, name: &str, schedule: &str) -> Value {
-    let ours = Path::new(env!("CARGO_BIN_EXE_misrule"));
-    let program = match header(schedule, "target ").unwrap() {
-        example @ ("misbehaves" | "openraft") => ours.with_file_name("examples").join(example),
-        _ => ours.to_owned(),
-    };
-    assert!(program.exists(), "{} is not built: cargo build --workspace --examples", program.display());
-    json(&Command::new(program).args([command, "--json", name]).current_dir(folder.path()).output().unwrap())
+    let mut program = Command::new(program_of(schedule));
+    json(&program.args([command, "--json", name]).current_dir(folder.path()).output().unwrap())
 }
 
 /// Replays every schedule of a release. Returns the files and their replays.
@@ -147,7 +138,7 @@ fn migrating_changes_no_replay_and_loses_no_comment() {
         let mut migrated = 0;
         for (name, old) in &files {
             let outcome = on(&folder, "migrate", name, old)["results"][0]["outcome"].clone();
-            let new = fs::read_to_string(folder.path().join(name)).unwrap();
+            let new = folder.read(name);
             if outcome != "migrated" {
                 assert_eq!(new, *old, "{name} is {outcome}");
                 continue;
@@ -163,7 +154,7 @@ fn migrating_changes_no_replay_and_loses_no_comment() {
                 assert!(new.contains(line), "{name} lost `{line}`");
             }
             assert_eq!(on(&folder, "migrate", name, old)["results"][0]["outcome"], "current", "{name}");
-            assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), new, "{name}");
+            assert_eq!(folder.read(name), new, "{name}");
         }
         assert!(migrated + 10 > files.len(), "{release}: {migrated} of {}", files.len());
     }
@@ -174,24 +165,14 @@ fn migrating_changes_no_replay_and_loses_no_comment() {
 fn a_corpus_of_fe8df99_serves_regress_and_fuzz_before_and_after_migrate() {
     let folder = Folder::new("old-corpus");
     let files = unpack("fe8df99/schedules.txt", &folder);
-    let changed = || {
-        files
-            .iter()
-            .filter(|(name, old)| fs::read_to_string(folder.path().join(name)).unwrap() != **old)
-            .count()
-    };
-    assert_eq!(json(&folder.run("migrate corpus --dry-run --json"))["outcomes"]["migrated"], 7);
+    let changed = || files.iter().filter(|(name, old)| folder.read(name) != **old).count();
+    assert_eq!(folder.json("migrate corpus --dry-run --json")["outcomes"]["migrated"], 7);
     for _ in 0..2 {
-        let regress = folder.run("regress");
-        assert_eq!(regress.status.code(), Some(0), "{regress:?}");
-        let fuzz = json(&folder.run("fuzz two-phase-commit --seed 1 --executions 1 --json"));
-        assert_eq!(
-            (&fuzz["verdict"], &fuzz["failures"]),
-            (&"pass".into(), &Value::Array(Vec::new())),
-            "{fuzz}"
-        );
+        folder.expect("regress", 0);
+        let fuzz = folder.json("fuzz two-phase-commit --seed 1 --executions 1 --json");
+        assert!(fuzz["verdict"] == "pass" && fuzz["failures"] == Value::from([""; 0]), "{fuzz}");
         assert!(matches!(changed(), 0 | 7));
-        assert_eq!(folder.run("migrate corpus").status.code(), Some(0));
+        folder.expect("migrate corpus", 0);
         assert_eq!(changed(), 7);
     }
 }
@@ -201,14 +182,13 @@ fn a_position_without_its_message_is_drift_and_is_not_migrated() {
     let folder = Folder::new("old-drift");
     let name = "corpus/omnipaxos/leader-changes-before-decide.schedule";
     let edited = unpack("fe8df99/schedules.txt", &folder)[name].replacen("#1 Prepare", "#1 Promise", 1);
-    fs::write(folder.path().join(name), &edited).unwrap();
-    let replay = json(&folder.run(&format!("replay {name} --json")));
+    folder.write(name, &edited);
+    let replay = folder.json(&format!("replay {name} --json"));
     assert_eq!((&replay["verdict"], &replay["drift"][0]["line"]), (&"drift".into(), &11.into()), "{replay}");
-    let migrate = folder.run(&format!("migrate {name}"));
-    assert_eq!(migrate.status.code(), Some(3));
+    let migrate = folder.expect(&format!("migrate {name}"), 3);
     assert!(text(&migrate.stdout).contains("line 11 cannot be converted"), "{migrate:?}");
-    assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), edited);
-    assert_eq!(folder.run("migrate corpus no-such-directory").status.code(), Some(65));
+    assert_eq!(folder.read(name), edited);
+    folder.expect("migrate corpus no-such-directory", 65);
 }
 
 #[test]
@@ -225,10 +205,10 @@ fn crash_states_says_what_a_disk_preset_resets() {
 fn neither_another_spelling_nor_migrate_runs_the_command_of_a_schedule() {
     let folder = Folder::new("spelled-command");
     let schedule = "misrule schedule 1\ntarget echo 0.1.0\nset NODE=touch ran\ncontract reorder\nseed 1\n";
-    fs::write(folder.path().join("pasted.schedule"), schedule).unwrap();
+    folder.write("pasted.schedule", schedule);
     let show = folder.run("show pasted.schedule");
     assert!(text(&show.stderr).contains("did you mean `node`?"), "{show:?}");
-    fs::write(folder.path().join("pasted.schedule"), schedule.replace("NODE", "node")).unwrap();
-    assert_eq!(folder.run("migrate pasted.schedule").status.code(), Some(0));
-    assert!(!folder.path().join("ran").exists());
+    folder.write("pasted.schedule", schedule.replace("NODE", "node"));
+    folder.expect("migrate pasted.schedule", 0);
+    assert!(!folder.at("ran").exists());
 }

@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, built, entries, json, text};
 use crate::compat::unpack;
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,15 +18,7 @@ struct Project {
 impl Project {
     /// `program` is a path from the directory of the binary.
     fn new(program: &str, directory: &Path) -> Self {
-        let program = Path::new(env!("CARGO_BIN_EXE_misrule")).with_file_name(program);
-        assert!(program.exists(), "{} is not built: cargo build --workspace --examples", program.display());
-        Self { program, directory: directory.to_owned() }
-    }
-
-    fn compile(&self, name: &str, flag: &str) {
-        let mut gcc = Command::new("gcc");
-        gcc.args([&format!("{name}.c"), flag, "-o", name]).current_dir(&self.directory);
-        assert!(gcc.status().unwrap().success());
+        Self { program: built(program), directory: directory.to_owned() }
     }
 
     /// The outcome of each file.
@@ -81,7 +73,7 @@ fn the_schedules_of_the_example_projects_keep_their_verdicts() {
     for release in ["0101add", "b62cabf", "aff9d82", "7a93cb2"] {
         let folder = Folder::new(&format!("examples-{release}"));
         unpack(&format!("{release}/examples.txt"), &folder);
-        for directory in fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path()) {
+        for directory in entries(folder.path()) {
             let name = directory.file_name().unwrap().to_str().unwrap();
             let program = if name == "registers" { "examples/registers" } else { name };
             let (same, repaired, lost) = Project::new(program, &directory).upgrade();
@@ -105,16 +97,16 @@ fn the_service_of_fc500408_keeps_its_verdicts() {
 #[test]
 #[ignore = "needs perl"]
 fn the_maelstrom_programs_of_fc500408_keep_their_verdicts() {
-    let (_folder, project) = unpacked("fc500408/programs.txt", "misrule");
-    project.compile("g-counter", "-O1");
+    let (folder, project) = unpacked("fc500408/programs.txt", "misrule");
+    folder.compile("g-counter.c", "g-counter", "-O1");
     assert_eq!(project.upgrade(), (12, vec![], vec![]));
 }
 
 #[test]
 #[ignore = "needs redis-server and etcd"]
 fn the_servers_of_fc500408_keep_their_verdicts() {
-    let (_folder, project) = unpacked("fc500408/server.txt", "misrule");
-    project.compile("racy", "-pthread");
+    let (folder, project) = unpacked("fc500408/server.txt", "misrule");
+    folder.compile("racy.c", "racy", "-pthread");
     assert_eq!(project.upgrade(), (14, vec![], vec![]));
 }
 
@@ -122,8 +114,8 @@ fn the_servers_of_fc500408_keep_their_verdicts() {
 #[test]
 #[ignore = "needs redis-server"]
 fn the_servers_of_7a93cb2_keep_their_verdicts() {
-    let (_folder, project) = unpacked("7a93cb2/server.txt", "misrule");
-    project.compile("racy", "-pthread");
+    let (folder, project) = unpacked("7a93cb2/server.txt", "misrule");
+    folder.compile("racy.c", "racy", "-pthread");
     assert_eq!(project.upgrade(), (17, vec![], vec![]));
 }
 

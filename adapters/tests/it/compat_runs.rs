@@ -19,32 +19,22 @@ fn every_command_opens_a_run_folder_of_each_release() {
         let folder = Folder::new(&format!("run-{release}"));
         let files = unpack(&format!("{release}/run.txt"), &folder);
         let run = files.keys().find_map(|name| name.strip_suffix("/manifest.json")).unwrap();
-        let ran = |line: &str, code: i32| {
-            let output = folder.run(line);
-            assert_eq!(output.status.code(), Some(code), "{release}: {line}: {output:?}");
-            output
-        };
+        let ran = |line: &str, code| folder.expect(line, code);
         let open = || {
             let replay = json(&ran(&format!("replay {id} --json"), 1));
-            assert_eq!(
-                (&replay["verdict"], &replay["property"]),
-                (&"fail".into(), &"leader-has-committed".into())
-            );
+            assert!(replay["verdict"] == "fail" && replay["property"] == "leader-has-committed", "{replay}");
             assert!(text(&ran(&format!("show {id}"), 0).stdout).contains("RequestVote"));
             // So few executions say nothing about a lens.
             assert_eq!(json(&ran(&format!("lens {run} --json"), 2))["runs"][0]["executions"], executions);
             let status = json(&ran(&format!("status {run} --json"), 0));
-            assert_eq!(
-                (&status["executions"], &status["failures"][0]["id"]),
-                (&executions.into(), &id.into())
-            );
+            assert!(status["executions"] == executions && status["failures"][0]["id"] == id, "{status}");
             ran(&format!("plot {run}"), 0);
-            let page = fs::read_to_string(folder.path().join(run).join("report.html")).unwrap();
+            let page = fs::read_to_string(folder.at(run).join("report.html")).unwrap();
             assert!(page.contains("1 failure") && page.contains("cause: "), "{release}");
         };
         open();
         let kept = json(&ran(&format!("keep {id} --json"), 0));
-        let kept = fs::read_to_string(folder.path().join(kept["file"].as_str().unwrap())).unwrap();
+        let kept = folder.read(kept["file"].as_str().unwrap());
         assert!(!kept.contains("# Breaks"), "the comment is the failure's message: {kept}");
         ran("regress", 0);
         let outcomes = &json(&ran(&format!("migrate {run} --json"), 0))["outcomes"];
@@ -60,7 +50,7 @@ fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign
     {
         let folder = Folder::new(&format!("seeds-{release}"));
         let files = unpack(&format!("{release}/seeds.txt"), &folder);
-        let coverage = json(&folder.run("corpus coverage seeds --json"));
+        let coverage = folder.json("corpus coverage seeds --json");
         assert_eq!(
             [&coverage["schedules"], &coverage["points"], &coverage["lost"]],
             [schedules, points, 0],
@@ -68,10 +58,10 @@ fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign
         );
         let fuzz = "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 \
             --corpus seeds --json";
-        let campaign = json(&folder.run(fuzz));
+        let campaign = folder.json(fuzz);
         assert_eq!(campaign["corpus"]["replayed"], schedules, "{campaign}");
         for (name, text) in files {
-            assert_eq!(fs::read_to_string(folder.path().join(&name)).unwrap(), text, "{name}");
+            assert_eq!(folder.read(&name), text, "{name}");
         }
     }
 }
@@ -86,9 +76,8 @@ fn the_bugs_the_scenario_and_the_campaign_of_fc500408_keep_their_meaning() {
         assert!(text(&regress.stdout).contains("fails_as_recorded=1 passes_as_recorded=2"), "{regress:?}");
         // This campaign has keys and a lens that today's command line lacks.
         let campaign =
-            folder.run("fuzz nightly --set bug=ignore-no-vote --seed 1 --steps 5000 --allow-known");
-        assert_eq!(campaign.status.code(), Some(0), "{campaign:?}");
+            folder.expect("fuzz nightly --set bug=ignore-no-vote --seed 1 --steps 5000 --allow-known", 0);
         assert!(text(&campaign.stdout).contains("ignore-no-vote: ongoing, found"), "{campaign:?}");
-        assert_eq!(folder.run("migrate corpus").status.code(), Some(0));
+        folder.expect("migrate corpus", 0);
     }
 }

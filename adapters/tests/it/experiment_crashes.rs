@@ -12,12 +12,12 @@ fn an_abort_or_a_stack_overflow_of_the_target_is_a_find() {
             "question = '?'\nseed = 1\ncampaigns = 2\ncpu-budget = '20s'\n[[arm]]\nguidance = 'rounds'\n\
              [[bug]]\ntarget = 'canary-passes'\nset = {{ misbehaves = '{misdeed}' }}"
         );
-        std::fs::write(folder.path().join("plan.toml"), plan).unwrap();
+        folder.write("plan.toml", plan);
         let output = folder.run("experiment plan.toml --out r");
         assert!(text(&output.stdout).contains("found=2 censored=0 lost=0"), "{output:?}");
-        let rows = std::fs::read_to_string(folder.path().join("r/results.jsonl")).unwrap();
+        let rows = folder.read("r/results.jsonl");
         assert_eq!(rows.matches(property).count(), 2, "{rows}");
-        assert!(folder.run("report r").status.success());
+        folder.expect("report r", 0);
     }
 }
 
@@ -26,8 +26,7 @@ fn a_crash_that_is_not_the_bug_loses_the_campaign() {
     let folder = Folder::new("crashes");
     let plan = "question = '?'\nseed = 1\ncampaigns = 2\nexecutions = 24\n[[arm]]\nguidance = 'rounds'\n\
         [[bug]]\ntarget = 'canary-passes'\nset = { misbehaves = 'aborts' }\nuntil = 'no-panic'";
-    std::fs::write(folder.path().join("plan.toml"), plan).unwrap();
-    let output = folder.run("experiment plan.toml --out r");
-    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    folder.write("plan.toml", plan);
+    let output = folder.expect("experiment plan.toml --out r", 2);
     assert!(text(&output.stdout).contains("found=0 censored=0 lost=2"), "{output:?}");
 }

@@ -2,10 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, http, text};
 use serde_json::Value;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
+use std::io::{BufRead, BufReader};
 use std::process::{Child, Stdio};
 
 /// A running command, ended with the test.
@@ -17,20 +16,21 @@ struct Explorer {
 
 impl Explorer {
     fn new(folder: &Folder, line: &str) -> Self {
-        let mut child = folder.command(line).stdout(Stdio::piped()).spawn().unwrap();
-        let mut address = String::new();
-        BufReader::new(child.stdout.take().unwrap()).read_line(&mut address).unwrap();
-        let (host, token) = address.trim().strip_prefix("http://").unwrap().split_once('/').unwrap();
+        let mut child = folder.spawn(line, Stdio::piped(), Stdio::inherit());
+        let mut url = String::new();
+        BufReader::new(child.stdout.take().unwrap()).read_line(&mut url).unwrap();
+        Self::at(child, &url)
+    }
+
+    fn at(child: Child, url: &str) -> Self {
+        let (host, token) = url.trim().strip_prefix("http://").unwrap().split_once('/').unwrap();
         Self { child, host: host.to_owned(), token: token.trim_end_matches('/').to_owned() }
     }
 
     /// Status and body of the answer to a request with these lines in its head.
     fn ask(&self, first: &str, head: &str, body: &str) -> (String, String) {
-        let mut stream = TcpStream::connect(&self.host).unwrap();
-        let length = body.len();
-        write!(stream, "{first} HTTP/1.1\r\n{head}Content-Length: {length}\r\n\r\n{body}").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
+        let request = format!("{first} HTTP/1.1\r\n{head}Content-Length: {}\r\n\r\n{body}", body.len());
+        let answer = http(&self.host, &request);
         let (head, body) = answer.split_once("\r\n\r\n").unwrap();
         (head.split(' ').nth(1).unwrap().to_owned(), body.to_owned())
     }
@@ -78,8 +78,8 @@ fn clicks_lead_to_a_failure_and_back_and_to_a_schedule() {
     }
     assert_eq!((data["choices"].as_array().unwrap().len(), steps), (0, 5), "a failure is the end");
     let (_, schedule) = explorer.own("GET", "schedule", "");
-    std::fs::write(folder.path().join("saved.schedule"), &schedule).unwrap();
-    assert_eq!(json(&folder.run("replay saved.schedule --json"))["verdict"], "fail", "{schedule}");
+    folder.write("saved.schedule", &schedule);
+    assert_eq!(folder.json("replay saved.schedule --json")["verdict"], "fail", "{schedule}");
 
     let data = explorer.take("2");
     assert_eq!(data["total"], 3);
@@ -146,9 +146,7 @@ fn the_model_of_a_target_is_explored_and_the_url_comes_as_json() {
     let mut objects =
         serde_json::Deserializer::from_reader(child.stdout.take().unwrap()).into_iter::<Value>();
     let object = objects.next().unwrap().unwrap();
-    let (host, token) =
-        object["url"].as_str().unwrap().strip_prefix("http://").unwrap().split_once('/').unwrap();
-    let explorer = Explorer { child, host: host.to_owned(), token: token.trim_end_matches('/').to_owned() };
+    let explorer = Explorer::at(child, object["url"].as_str().unwrap());
     let start = explorer.take("0");
     assert!(start["choices"].as_array().unwrap().contains(&"Begin(t3.1)".into()), "{start}");
 }

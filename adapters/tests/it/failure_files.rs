@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, entries, failure_path, text};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,9 +15,8 @@ const SEVERAL: &str =
 /// All files below `failures/`, without the times in `failure.json`.
 fn files(run: &Path) -> BTreeMap<String, String> {
     let mut files = BTreeMap::new();
-    for failure in fs::read_dir(run.join("failures")).unwrap() {
-        for file in fs::read_dir(failure.unwrap().path()).unwrap() {
-            let path = file.unwrap().path();
+    for failure in entries(run.join("failures")) {
+        for path in entries(failure) {
             let text = fs::read_to_string(&path).unwrap();
             let lines: Vec<&str> = text.lines().filter(|line| !line.contains("seconds_found\":")).collect();
             files.insert(path.strip_prefix(run).unwrap().display().to_string(), lines.join("\n"));
@@ -28,9 +27,9 @@ fn files(run: &Path) -> BTreeMap<String, String> {
 
 /// Checks that the files of a failure tell of one schedule.
 fn assert_agree(folder: &Folder, schedule: &str) -> Value {
-    let beside = |name| fs::read_to_string(folder.path().join(schedule).with_file_name(name)).unwrap();
+    let beside = |name| fs::read_to_string(folder.at(schedule).with_file_name(name)).unwrap();
     let record: Value = serde_json::from_str(&beside("failure.json")).unwrap();
-    let replayed = json(&folder.run(&format!("replay {schedule} --json")));
+    let replayed = folder.json(&format!("replay {schedule} --json"));
     assert_eq!(replayed["verdict"], "fail", "{replayed}");
     assert_eq!(replayed["explanation"], record["explanation"], "{schedule}");
     let steps = beside("trace.jsonl").lines().filter(|line| line.contains("\"recovery\":false")).count();
@@ -44,8 +43,8 @@ fn equal_seeds_and_budgets_give_equal_files_for_any_number_of_workers() {
     for (number, line) in [SEVERAL, &SEVERAL.replace("--stop-after 0", "")].into_iter().enumerate() {
         let [alone, crowd] = [0, 4].map(|workers| {
             let folder = Folder::new(&format!("equal-{number}-{workers}"));
-            assert_eq!(folder.run(&format!("{line} --workers {workers} --out r")).status.code(), Some(1));
-            files(&folder.path().join("r"))
+            folder.expect(&format!("{line} --workers {workers} --out r"), 1);
+            files(&folder.at("r"))
         });
         assert!(alone.keys().eq(crowd.keys()), "{:?}\n{:?}", alone.keys(), crowd.keys());
         for (name, text) in &alone {
@@ -66,7 +65,7 @@ fn each_printed_command_replays_its_own_failure() {
     let paths: BTreeSet<String> =
         names.map(|name| format!("{run}/failures/{name}/minimized.schedule")).collect();
     let commands = out.lines().filter_map(|line| line.strip_prefix("replay     misrule "));
-    let file = |command| json(&folder.run(&format!("{command} --json")))["file"].as_str().unwrap().to_owned();
+    let file = |command| folder.json(&format!("{command} --json"))["file"].as_str().unwrap().to_owned();
     assert_eq!(commands.map(file).collect::<BTreeSet<_>>(), paths, "{out}");
     let records: Vec<Value> = paths.iter().map(|path| assert_agree(&folder, path)).collect();
     let distinct =
@@ -78,11 +77,10 @@ fn each_printed_command_replays_its_own_failure() {
 #[test]
 fn minimizing_a_failure_in_place_rewrites_its_report() {
     let folder = Folder::new("in-place");
-    let found =
-        json(&folder.run("fuzz canary-fails --seed 1 --no-minimize --strategy random --out r --json"));
-    let path = found["failures"][0]["path"].as_str().unwrap();
+    let found = folder.json("fuzz canary-fails --seed 1 --no-minimize --strategy random --out r --json");
+    let path = failure_path(&found);
     let before = assert_agree(&folder, path);
-    assert_eq!(folder.run(&format!("minimize {path}")).status.code(), Some(0));
+    folder.expect(&format!("minimize {path}"), 0);
     let after = assert_agree(&folder, path);
     assert!(after["steps_minimized"].as_u64() < before["steps_minimized"].as_u64(), "{after}");
     for key in ["count", "execution_found", "seconds_found", "steps_execution", "path"] {
@@ -93,16 +91,12 @@ fn minimizing_a_failure_in_place_rewrites_its_report() {
 #[test]
 fn a_resumed_campaign_keeps_its_failures_whatever_its_budget() {
     let folder = Folder::new("smaller-budget");
-    let found = json(&folder.run("fuzz canary-fails --seed 1 --workers 1 --out r --json"));
+    let found = folder.json("fuzz canary-fails --seed 1 --workers 1 --out r --json");
     // Without its cache, the campaign starts again and ends before the failure.
-    fs::remove_dir_all(folder.path().join("r/state")).unwrap();
-    let resumed = json(&folder.run("fuzz --resume r --steps 1 --steps-max 1 --json"));
-    assert_eq!(
-        (&resumed["verdict"], &resumed["failures"]),
-        (&"fail".into(), &found["failures"]),
-        "{resumed}"
-    );
-    assert_eq!(json(&folder.run("status r --json"))["failures"][0]["property"], "count-bounded");
+    fs::remove_dir_all(folder.at("r/state")).unwrap();
+    let resumed = folder.json("fuzz --resume r --steps 1 --steps-max 1 --json");
+    assert!(resumed["verdict"] == "fail" && resumed["failures"] == found["failures"], "{resumed}");
+    assert_eq!(folder.json("status r --json")["failures"][0]["property"], "count-bounded");
 }
 
 /// Finds a failure that two of its five nodes show.
@@ -112,9 +106,9 @@ const FIVE: &str = "fuzz small-raft --set bug=vote-twice-after-term-bump --set n
 fn all_files_of_a_failure_agree_on_the_settings_that_shrank() {
     for (name, flag) in [("shrunk", ""), ("shrunk-later", " --no-minimize")] {
         let folder = Folder::new(name);
-        let found = json(&folder.run(&format!("{FIVE} --json{flag}")));
-        let schedule = found["failures"][0]["path"].as_str().unwrap();
-        let beside = |name| fs::read_to_string(folder.path().join(schedule).with_file_name(name)).unwrap();
+        let found = folder.json(&format!("{FIVE} --json{flag}"));
+        let schedule = failure_path(&found);
+        let beside = |name| fs::read_to_string(folder.at(schedule).with_file_name(name)).unwrap();
         let as_found = beside("found.schedule");
         assert_eq!(found["failures"][0]["shrunk"].as_array().unwrap().is_empty(), !flag.is_empty());
         // Minimizing again starts from the smaller settings, and still names the campaign's.
@@ -127,8 +121,8 @@ fn all_files_of_a_failure_agree_on_the_settings_that_shrank() {
             assert!(!beside("minimized.schedule").contains("set nodes="));
             assert!(as_found.contains("set nodes=5\n") && as_found == beside("found.schedule"));
         }
-        assert!(folder.run(&format!("keep {schedule}")).status.success());
-        assert!(folder.run("regress").status.success());
+        folder.expect(&format!("keep {schedule}"), 0);
+        folder.expect("regress", 0);
     }
 }
 
@@ -141,8 +135,7 @@ fn a_test_replays_what_it_saved_with_smaller_settings() {
     };
     let schedule = campaign(5).failures()[0].schedule.clone();
     assert!(!schedule.contains("set nodes="), "{schedule}");
-    fs::create_dir(folder.path().join("small-raft")).unwrap();
-    fs::write(folder.path().join("small-raft/saved.schedule"), schedule).unwrap();
+    folder.write("small-raft/saved.schedule", schedule);
     assert!(campaign(5).failures()[0].file.is_some());
     assert!(campaign(4).failures()[0].file.is_none(), "it belongs to another test");
 }
@@ -150,7 +143,7 @@ fn a_test_replays_what_it_saved_with_smaller_settings() {
 #[test]
 fn the_report_of_a_panic_names_its_requests() {
     let folder = Folder::new("panic-request");
-    fs::write(folder.path().join("p.schedule"), include_str!("../checkers/panic/fails.schedule")).unwrap();
+    folder.write("p.schedule", include_str!("../checkers/panic/fails.schedule"));
     let report = text(&folder.run("replay p.schedule").stdout);
     let requests = "\nrequest    n3 gets the request `append 0` in step 11\n           n3 gets the request \
         `trim` in step 27\n";

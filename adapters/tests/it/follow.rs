@@ -1,11 +1,8 @@
 //! `fuzz --follow` with TLA+, on the counterexamples in `benches/counterexamples`.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
 use crate::common::{Folder, Server, json, text};
 use serde_json::{Value, json};
 use std::fs;
-use std::path::Path;
 
 const STALE_VOTE: &str = "fuzz small-raft --spec Flawed.tla --spec-config stale-vote.cfg --spec-only \
     --seed 1 --no-explain --json";
@@ -13,16 +10,8 @@ const STALE_VOTE: &str = "fuzz small-raft --spec Flawed.tla --spec-config stale-
 /// A folder with the files of one target's counterexamples.
 fn of_target(target: &str, test: &str) -> Folder {
     let folder = Folder::new(&format!("follow-{test}"));
-    let benches = Path::new(env!("CARGO_MANIFEST_DIR")).join("../benches/counterexamples");
-    for file in fs::read_dir(benches.join(target)).unwrap() {
-        let file = file.unwrap();
-        fs::copy(file.path(), folder.path().join(file.file_name())).unwrap();
-    }
+    folder.copy_from(&format!("benches/counterexamples/{target}"));
     folder
-}
-
-fn write(folder: &Folder, name: &str, text: &str) {
-    fs::write(folder.path().join(name), text).unwrap();
 }
 
 fn has_matched_all(told: &Value) -> bool {
@@ -34,19 +23,18 @@ fn has_matched_all(told: &Value) -> bool {
 fn figure_8_becomes_a_schedule_only_on_code_with_its_bug() {
     let folder = of_target("small-raft", "figure-8");
     let check = folder.run("model check Logs.tla --config vote-by-length.check.cfg --workers 1");
-    assert_eq!(text(&check.stdout), fs::read_to_string(folder.path().join("vote-by-length.txt")).unwrap());
+    assert_eq!(text(&check.stdout), folder.read("vote-by-length.txt"));
     let line = "fuzz small-raft --spec Flawed.tla --spec-config figure-8.cfg --spec-only \
         --follow figure-8.txt --view role,term,log,commit --seed 1 --workers 0 --steps 5000 \
         --until counterexample --no-explain --json";
-    let told = json(&folder.run(&format!("{line} --set bug=commit-old-term")));
+    let told = folder.json(&format!("{line} --set bug=commit-old-term"));
     assert!(has_matched_all(&told), "{told:#}");
     assert_eq!(told["failures"][0]["property"], "LeaderHasCommitted");
     assert_eq!(told["follow"]["renamed"], json!({ "Nil": "0", "s1": "1", "s2": "2", "s3": "3" }));
     let replayed = folder.run(&format!("replay {}", told["scenario"]["path"].as_str().unwrap()));
     assert!(text(&replayed.stdout).contains("LeaderHasCommitted"), "{replayed:?}");
 
-    let sound = folder.run(line);
-    assert_eq!(sound.status.code(), Some(2));
+    let sound = folder.expect(line, 2);
     assert_eq!(json(&sound)["scenario"]["missing"], "Commit(s1) (step 13)");
 }
 
@@ -55,14 +43,14 @@ fn figure_8_becomes_a_schedule_only_on_code_with_its_bug() {
 fn workers_and_resuming_need_no_file_and_change_no_result() {
     let folder = of_target("small-raft", "resume");
     let line = format!("{STALE_VOTE} --follow stale-vote.txt --view role --view term --stop-after 0");
-    let whole = json(&folder.run(&format!("{line} --workers 0 --executions 600")));
-    let first = json(&folder.run(&format!("{line} --workers 2 --executions 600 --out first")));
+    let whole = folder.json(&format!("{line} --workers 0 --executions 600"));
+    let first = folder.json(&format!("{line} --workers 2 --executions 600 --out first"));
     assert_eq!(first["corpus_digest"], whole["corpus_digest"]);
-    fs::remove_file(folder.path().join("stale-vote.txt")).unwrap();
-    let resumed = json(&folder.run("fuzz --resume first --executions 900 --json"));
+    fs::remove_file(folder.at("stale-vote.txt")).unwrap();
+    let resumed = folder.json("fuzz --resume first --executions 900 --json");
     assert!(resumed["executions"].as_u64() > first["executions"].as_u64(), "{resumed:#}");
     assert_eq!(resumed["follow"], first["follow"]);
-    let manifest = fs::read_to_string(folder.path().join("first/manifest.json")).unwrap();
+    let manifest = folder.read("first/manifest.json");
     assert_eq!(serde_json::from_str::<Value>(&manifest).unwrap()["follow"], first["follow"]);
 }
 
@@ -72,13 +60,13 @@ fn a_machine_that_joins_gets_the_counterexample_from_the_server() {
     let folder = of_target("small-raft", "join");
     let server = Server::start(&folder);
     let line = format!("{STALE_VOTE} --follow stale-vote.txt --workers 1 --join {}", server.url("votes"));
-    let first = json(&folder.run(&format!("{line} --executions 50")));
-    let path = folder.path().join("stale-vote.txt");
-    write(&folder, "stale-vote.txt", &(fs::read_to_string(&path).unwrap() + "\n"));
+    let first = folder.json(&format!("{line} --executions 50"));
+    let path = folder.at("stale-vote.txt");
+    folder.write("stale-vote.txt", fs::read_to_string(&path).unwrap() + "\n");
     let changed = folder.run(&format!("{line} --executions 100"));
     assert!(text(&changed.stderr).contains("the counterexample has changed"), "{changed:?}");
     fs::remove_file(path).unwrap();
-    assert_eq!(json(&folder.run(&format!("{line} --executions 100")))["follow"], first["follow"]);
+    assert_eq!(folder.json(&format!("{line} --executions 100"))["follow"], first["follow"]);
 }
 
 /// One manager prepares, in each format but misrule's own.
@@ -97,16 +85,16 @@ const PREPARES: [&str; 3] = [
 #[ignore = "slow"]
 fn each_format_steers_to_the_same_node_from_misrule_toml() {
     let folder = of_target("two-phase-commit", "formats");
-    fs::create_dir(folder.path().join("below")).unwrap();
+    fs::create_dir(folder.at("below")).unwrap();
     let campaign = "[prepares]\ntarget = 'two-phase-commit'\nfollow = 'found'\nspec = 'Flawed.tla'\n\
         spec-config = 'abort-in-doubt.cfg'\nuntil = ['counterexample']\n";
-    write(&folder, "misrule.toml", campaign);
+    folder.write("misrule.toml", campaign);
     for format in PREPARES {
-        write(&folder, "found", format);
+        folder.write("found", format);
         let mut command = folder.command("fuzz prepares --seed 1 --workers 0 --executions 2000 --json");
-        let told = json(&command.current_dir(folder.path().join("below")).output().unwrap());
+        let told = json(&command.current_dir(folder.at("below")).output().unwrap());
         assert!(has_matched_all(&told), "{told:#}");
-        let path = folder.path().join("below").join(told["scenario"]["path"].as_str().unwrap());
+        let path = folder.at("below").join(told["scenario"]["path"].as_str().unwrap());
         let schedule = fs::read_to_string(path).unwrap();
         assert!(schedule.contains("local 3 flush # stage 1"), "{schedule}");
     }
@@ -119,7 +107,7 @@ fn what_a_dead_node_might_have_done_matches_nothing() {
     let folder = of_target("two-phase-commit", "died");
     let line = "fuzz two-phase-commit --spec Flawed.tla --spec-config abort-in-doubt.cfg --spec-only \
         --follow abort-in-doubt.json --seed 1 --workers 0 --executions 1000 --no-explain --json";
-    assert!(!has_matched_all(&json(&folder.run(line))));
+    assert!(!has_matched_all(&folder.json(line)));
 }
 
 #[test]
@@ -143,10 +131,8 @@ fn a_file_that_does_not_fit_is_refused_with_its_position() {
         ("Vote", "Veto", "--view action", "found:5:1: "),
         ("", "", "--view Nothing", "Flawed.tla:1:"),
     ] {
-        write(&folder, "found", &PREPARES[0].replace(old, new));
+        folder.write("found", PREPARES[0].replace(old, new));
         let line = "fuzz two-phase-commit --spec Flawed.tla --spec-config abort-in-doubt.cfg --follow found";
-        let output = folder.run(format!("{line} {flags}").trim());
-        assert_eq!(output.status.code(), Some(65), "{output:?}");
-        assert!(text(&output.stderr).contains(message), "{output:?}");
+        folder.expect_err(&format!("{line} {flags}"), 65, message);
     }
 }

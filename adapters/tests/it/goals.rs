@@ -9,13 +9,12 @@ fn workers_save_the_schedule_for_a_goal_that_one_process_saves() {
     let saved = [0, 2].map(|workers| {
         let goal = "--goal restart-with-vote --steps-max 100 --no-minimize";
         let output =
-            folder.run(&format!("fuzz kv {goal} --seed 1 --workers {workers} --out w{workers} --json"));
-        assert_eq!(output.status.code(), Some(0), "{output:?}");
+            folder.expect(&format!("fuzz kv {goal} --seed 1 --workers {workers} --out w{workers} --json"), 0);
         assert!(!json(&output)["sometimes"].to_string().contains("configuration"), "a goal of small-raft");
-        std::fs::read_to_string(folder.path().join(format!("w{workers}/goal.schedule"))).unwrap()
+        folder.read(format!("w{workers}/goal.schedule"))
     });
     assert_eq!(saved[0], saved[1]);
-    let replayed = json(&folder.run("replay w2/goal.schedule --json"));
+    let replayed = folder.json("replay w2/goal.schedule --json");
     assert!(replayed["reached"].as_array().unwrap().contains(&json!("restart-with-vote")), "{replayed}");
 }
 
@@ -23,10 +22,10 @@ fn workers_save_the_schedule_for_a_goal_that_one_process_saves() {
 fn a_sometimes_property_of_the_model_is_a_goal() {
     let folder = Folder::new("goal-model");
     let line = "fuzz two-phase-commit --goal aborts --strategy frontier --lens trace --steps-max 60 --seed 1";
-    let object = json(&folder.run(&format!("{line} --workers 0 --out r --json")));
+    let object = folder.json(&format!("{line} --workers 0 --out r --json"));
     assert!(object["cells"]["goals"].as_u64() > Some(0) && object["goal"]["minimal"] == true, "{object}");
     assert_eq!(object["unreached"].to_string().find("vote-already-given"), None, "a goal of other targets");
-    let replayed = json(&folder.run("replay r/goal.schedule --json"));
+    let replayed = folder.json("replay r/goal.schedule --json");
     assert!(replayed["reached"].as_array().unwrap().contains(&json!("aborts")), "{replayed}");
 }
 

@@ -8,7 +8,7 @@
 #![cfg(unix)]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, text};
+use crate::common::{Folder, PROGRAM, ROOT, entries, text};
 use misrule_world::Rng;
 use std::path::Path;
 use std::process::{Command, Output};
@@ -19,10 +19,10 @@ const SECONDS_MAX: u32 = 20;
 const MEMORY_MAX: u32 = 1 << 20;
 
 /// Runs a command line within the limits of time and memory.
-fn run(folder: &Folder, words: &[&str]) -> Output {
+fn run<'a>(folder: &Folder, words: impl IntoIterator<Item = &'a str>) -> Output {
     let mut command = Command::new("sh");
     let script = format!("ulimit -v {MEMORY_MAX}; exec timeout -s KILL {SECONDS_MAX} \"$0\" \"$@\"");
-    command.args(["-c", &script, env!("CARGO_BIN_EXE_misrule")]).args(words).current_dir(folder.path());
+    command.args(["-c", &script, PROGRAM]).args(words).current_dir(folder.path());
     command.env_remove("CLICOLOR_FORCE").output().unwrap()
 }
 
@@ -108,9 +108,9 @@ fn all_are_survived(folder: &Folder, files: &[Vec<u8>], place: &str, lines: &[&s
         let mut rng = Rng::new(number);
         let mut bytes = files[number as usize % files.len()].clone();
         mutate(&mut bytes, &mut rng);
-        std::fs::write(folder.path().join(place), &bytes).unwrap();
+        folder.write(place, &bytes);
         let line = lines[number as usize % lines.len()];
-        let output = run(folder, &line.split(' ').collect::<Vec<_>>());
+        let output = run(folder, line.split(' '));
         if let Some(problem) = problem(&output, &[0, 1, 2, 3, 64, 65]) {
             let kept =
                 std::env::temp_dir().join(format!("misrule-hostile-{}-{number}", place.replace('/', "-")));
@@ -123,14 +123,10 @@ fn all_are_survived(folder: &Folder, files: &[Vec<u8>], place: &str, lines: &[&s
 
 /// The committed schedules of a folder below the root.
 fn schedules(folder: &str) -> Vec<Vec<u8>> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut found = Vec::new();
-    let mut folders = vec![root.join(folder)];
+    let mut folders = vec![Path::new(ROOT).join(folder)];
     while let Some(folder) = folders.pop() {
-        let mut entries: Vec<_> =
-            std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
-        entries.sort();
-        for path in entries {
+        for path in entries(folder) {
             if path.is_dir() {
                 folders.push(path);
             } else if path.extension().is_some_and(|ending| ending == "schedule") {
@@ -156,7 +152,6 @@ fn mutated_schedules() {
 #[ignore = "slow"]
 fn mutated_corpora() {
     let folder = Folder::new("hostile-corpora");
-    std::fs::create_dir_all(folder.path().join("corpus/canary-passes")).unwrap();
     let line = "fuzz canary-passes --seed 1 --executions 1 --quiet";
     all_are_survived(&folder, &schedules("corpus/canary-passes"), "corpus/canary-passes/x.schedule", &[line]);
 }
@@ -174,12 +169,8 @@ fn mutated_fault_profiles() {
 #[ignore = "slow"]
 fn mutated_histories() {
     let folder = Folder::new("hostile-histories");
-    let output = run(
-        &folder,
-        &"fuzz kv --seed 1 --set bug=stale-read --executions 2000 --quiet --out r"
-            .split(' ')
-            .collect::<Vec<_>>(),
-    );
+    let fuzz = "fuzz kv --seed 1 --set bug=stale-read --executions 2000 --quiet --out r";
+    let output = run(&folder, fuzz.split(' '));
     let mut files = vec![
         br#"{"process":0,"type":"invoke","f":"put","key":1,"value":[1,"a",null]}
 {"process":1,"type":"invoke","f":"get","key":1}
@@ -189,7 +180,7 @@ fn mutated_histories() {
         .to_vec(),
     ];
     assert!(output.status.code().is_some(), "{output:?}");
-    for entry in std::fs::read_dir(folder.path().join("r/failures")).into_iter().flatten() {
+    for entry in std::fs::read_dir(folder.at("r/failures")).into_iter().flatten() {
         files.extend(std::fs::read(entry.unwrap().path().join("history.jsonl")));
     }
     all_are_survived(&folder, &files, "x.jsonl", &["history x.jsonl --spec kv --time 1s"]);
@@ -211,13 +202,13 @@ fn mutated_experiments() {
 #[ignore = "slow"]
 fn mutated_results_of_experiments() {
     let folder = Folder::new("hostile-results");
-    std::fs::write(folder.path().join("x.toml"), EXPERIMENT).unwrap();
-    let output = run(&folder, &["experiment", "x.toml", "--workers", "1", "--out", "r"]);
+    folder.write("x.toml", EXPERIMENT);
+    let output = run(&folder, "experiment x.toml --workers 1 --out r".split(' '));
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     for file in ["r/results.jsonl", "r/environment.jsonl"] {
-        let good = std::fs::read(folder.path().join(file)).unwrap();
+        let good = std::fs::read(folder.at(file)).unwrap();
         all_are_survived(&folder, std::slice::from_ref(&good), file, &["report r"]);
-        std::fs::write(folder.path().join(file), good).unwrap();
+        folder.write(file, good);
     }
 }
 
@@ -225,11 +216,8 @@ fn mutated_results_of_experiments() {
 #[ignore = "slow"]
 fn mutated_records_of_lenses() {
     let folder = Folder::new("hostile-lenses");
-    run(
-        &folder,
-        &"fuzz two-phase-commit --seed 1 --executions 300 --quiet --out r".split(' ').collect::<Vec<_>>(),
-    );
-    let file = std::fs::read(folder.path().join("r/lenses.jsonl")).unwrap();
+    run(&folder, "fuzz two-phase-commit --seed 1 --executions 300 --quiet --out r".split(' '));
+    let file = std::fs::read(folder.at("r/lenses.jsonl")).unwrap();
     all_are_survived(&folder, &[file], "r/lenses.jsonl", &["lens r"]);
 }
 
@@ -274,7 +262,7 @@ fn wrong_lines(folder: &Folder) -> Vec<Vec<String>> {
     let mut lines = Vec::new();
     for (command, needed) in COMMANDS {
         let mut words: Vec<&str> = command.split(' ').collect();
-        let help = text(&run(folder, &[&words[..], &["--help"]].concat()).stdout);
+        let help = text(&run(folder, command.split(' ').chain(["--help"])).stdout);
         words.extend(needed.split(' ').filter(|word| !word.is_empty()));
         let mut add =
             |more: &[&str]| lines.push(words.iter().chain(more).map(|word| (*word).to_owned()).collect());
@@ -301,9 +289,9 @@ fn wrong_lines(folder: &Folder) -> Vec<Vec<String>> {
 fn nightly_wrong_command_lines() {
     let folder = Folder::new("hostile-lines");
     let schedule = schedules("corpus/canary-passes").remove(0);
-    std::fs::write(folder.path().join("x.schedule"), schedule).unwrap();
-    std::fs::write(folder.path().join("x.toml"), EXPERIMENT).unwrap();
-    std::fs::write(folder.path().join("x.jsonl"), "").unwrap();
+    folder.write("x.schedule", schedule);
+    folder.write("x.toml", EXPERIMENT);
+    folder.write("x.jsonl", "");
     let mut lines = wrong_lines(&folder);
     for line in [
         "",
@@ -335,7 +323,7 @@ fn nightly_wrong_command_lines() {
     assert!(lines.len() >= 150, "{}", lines.len());
     let mut problems = Vec::new();
     for line in &lines {
-        let output = run(&folder, &line.iter().map(String::as_str).collect::<Vec<_>>());
+        let output = run(&folder, line.iter().map(String::as_str));
         if let Some(problem) = problem(&output, &[64, 65]) {
             problems.push(format!("{line:?}: {problem}"));
         }

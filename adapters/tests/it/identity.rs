@@ -2,10 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, text};
 use std::fs;
-use std::io::Write;
-use std::process::{Command, Output};
+use std::process::Output;
 
 /// A node of the workload `echo` that leaves a mark beside its script.
 const NODE: &str = r#"import json, pathlib, sys
@@ -22,7 +21,7 @@ const REPLIES: &str = r#"def reply(m):
 fn project(name: &str) -> Folder {
     let folder = Folder::new(name);
     for (file, text) in [("node.py", NODE), ("other.py", NODE), ("replies.py", REPLIES)] {
-        fs::write(folder.path().join(file), text).unwrap();
+        folder.write(file, text);
     }
     folder
 }
@@ -34,11 +33,7 @@ fn fuzz(folder: &Folder, node: &str, more: &str) -> Output {
 
 /// Whether a node has run since the last call.
 fn ran(folder: &Folder, node: &str) -> bool {
-    fs::remove_file(folder.path().join(format!("{node}.ran"))).is_ok()
-}
-
-fn assert_refused(output: &Output, part: &str) {
-    assert!(output.status.code() == Some(64) && text(&output.stderr).contains(part), "{output:?}");
+    fs::remove_file(folder.at(format!("{node}.ran"))).is_ok()
 }
 
 #[test]
@@ -47,65 +42,46 @@ fn a_campaign_is_not_resumed_with_a_changed_node_program() {
     let folder = project("changed-node");
     assert_eq!(fuzz(&folder, "node.py", "--out r").status.code(), Some(0));
     for (file, before) in [("node.py", NODE), ("replies.py", REPLIES)] {
-        fs::write(folder.path().join(file), format!("{before}# fixed\n")).unwrap();
-        assert_refused(&folder.run("fuzz --resume r --executions 2"), &format!("({file})"));
-        fs::write(folder.path().join(file), before).unwrap();
+        folder.write(file, format!("{before}# fixed\n"));
+        folder.expect_err("fuzz --resume r --executions 2", 64, &format!("({file})"));
+        folder.write(file, before);
     }
-    fs::write(folder.path().join("other.py"), "# not part of the node\n").unwrap();
-    assert_eq!(json(&folder.run("fuzz --resume r --executions 2 --json"))["executions"], 2);
+    folder.write("other.py", "# not part of the node\n");
+    assert_eq!(folder.json("fuzz --resume r --executions 2 --json")["executions"], 2);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_wrapper_hides_no_change_and_a_log_is_none() {
-    let folder = project("wrapped-node");
-    let at = |path: &str| folder.path().join(path);
-    fs::create_dir_all(at("target/release")).unwrap();
-    for file in ["node.py", "replies.py"] {
-        fs::rename(at(file), at("target/release").join(file)).unwrap();
-    }
-    fs::write(
-        at("run.sh"),
-        "date +%N >> \"$1\"\nexec python3 \"$(dirname \"$0\")/target/release/node.py\"\n",
-    )
-    .unwrap();
-    fs::write(at("node.log"), "").unwrap();
+    let folder = Folder::new("wrapped-node");
+    folder.write("target/release/node.py", NODE);
+    folder.write("target/release/replies.py", REPLIES);
+    folder.write("run.sh", "date +%N >> \"$1\"\nexec python3 \"$(dirname \"$0\")/target/release/node.py\"\n");
+    folder.write("node.log", "");
     let line = "fuzz echo --seed 1 --executions 1 --steps-max 10 --workers 1 --set nodes=1 --out r";
     let output = folder.command(line).args(["--set", "node=sh run.sh node.log"]).output().unwrap();
-    assert!(output.status.success() && !fs::read(at("node.log")).unwrap().is_empty(), "{output:?}");
-    assert_eq!(json(&folder.run("fuzz --resume r --executions 2 --json"))["executions"], 2);
-    fs::write(at("target/release/replies.py"), format!("{REPLIES}# fixed\n")).unwrap();
-    assert_refused(&folder.run("fuzz --resume r --executions 3"), "replies.py");
+    assert!(output.status.success() && !folder.read("node.log").is_empty(), "{output:?}");
+    assert_eq!(folder.json("fuzz --resume r --executions 2 --json")["executions"], 2);
+    folder.write("target/release/replies.py", format!("{REPLIES}# fixed\n"));
+    folder.expect_err("fuzz --resume r --executions 3", 64, "replies.py");
 }
 
 #[test]
 fn a_campaign_is_resumed_by_a_copy_of_its_executable_and_by_no_other() {
     let folder = Folder::new("changed-executable");
-    assert_eq!(
-        folder.run("fuzz canary-passes --seed 1 --executions 5 --workers 1 --out r").status.code(),
-        Some(0)
-    );
+    folder.expect("fuzz canary-passes --seed 1 --executions 5 --workers 1 --out r", 0);
     // Another process copies it: a file that this one had open for writing could not be started.
-    let resume = |change: &str| {
-        let script = format!("cp \"$0\" copy && {change} && ./copy fuzz --resume r --executions 9");
-        Command::new("sh")
-            .args(["-c", &script, env!("CARGO_BIN_EXE_misrule")])
-            .current_dir(folder.path())
-            .output()
-            .unwrap()
-    };
-    assert_refused(&resume("echo >> copy"), "another build");
-    assert_eq!(resume("true").status.code(), Some(0));
+    let script = |change| format!("cp \"$0\" copy && {change} && ./copy fuzz --resume r --executions 9");
+    let refused = folder.shell(&script("echo >> copy"));
+    assert_eq!(refused.status.code(), Some(64), "{refused:?}");
+    assert!(text(&refused.stderr).contains("another build"), "{refused:?}");
+    assert_eq!(folder.shell(&script("true")).status.code(), Some(0));
 }
 
 fn write_schedule(folder: &Folder, path: &str, node: &str) {
-    let path = folder.path().join(path);
-    fs::create_dir_all(path.parent().unwrap()).unwrap();
     let version = env!("CARGO_PKG_VERSION");
-    let mut file = fs::File::create(path).unwrap();
-    write!(file, "misrule schedule 1\ntarget echo {version}\nset node=python3 {node}\nset nodes=1\n")
-        .unwrap();
-    write!(file, "contract reorder,no-crash,capacity=1000\nseed 1\nexpect pass\n\n").unwrap();
+    let header = format!("misrule schedule 1\ntarget echo {version}\nset node=python3 {node}\nset nodes=1");
+    folder.write(path, format!("{header}\ncontract reorder,no-crash,capacity=1000\nseed 1\nexpect pass\n\n"));
 }
 
 #[test]
@@ -118,12 +94,11 @@ fn a_strangers_schedule_runs_its_command_only_with_consent() {
     for path in ["mail.schedule", "corpus/echo/a.schedule", &own, &copied] {
         write_schedule(&folder, path, "node.py");
     }
-    fs::copy(folder.path().join("own/.origin"), folder.path().join("copied/.origin")).unwrap();
-    std::os::unix::fs::symlink("../../mail.schedule", folder.path().join("corpus/echo/link.schedule"))
-        .unwrap();
+    fs::copy(folder.at("own/.origin"), folder.at("copied/.origin")).unwrap();
+    std::os::unix::fs::symlink("../../mail.schedule", folder.at("corpus/echo/link.schedule")).unwrap();
     for file in ["mail.schedule", "corpus/../mail.schedule", "corpus/echo/link.schedule", &copied] {
         for command in ["show", "export --as mermaid", "compare --contract fifo", "explore"] {
-            assert_refused(&folder.run(&format!("{command} {file}")), "`python3 node.py`; add --trust");
+            folder.expect_err(&format!("{command} {file}"), 64, "`python3 node.py`; add --trust");
             assert!(!ran(&folder, "node.py"), "{command} {file}");
         }
     }

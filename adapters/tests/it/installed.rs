@@ -1,11 +1,9 @@
 //! The binary as a fresh clone builds it: it knows its commit, and passes the corpus without optional
 //! targets.
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, ROOT, json, text};
 use std::path::Path;
 use std::process::Command;
-
-const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 #[test]
 fn the_binary_names_the_commit_of_its_clone_and_pins_projects_to_it() {
@@ -18,10 +16,10 @@ fn the_binary_names_the_commit_of_its_clone_and_pins_projects_to_it() {
     }
     let head = text(&Command::new("git").args(["-C", ROOT, "rev-parse", "HEAD"]).output().unwrap().stdout);
     assert!(version.contains(&format!("({}", &head[..12])), "{version}");
-    let manifest = std::fs::read_to_string(folder.path().join("project/Cargo.toml")).unwrap();
+    let manifest = folder.read("project/Cargo.toml");
     let pinned = format!("misrule = {{ git = \"https://example.com/misrule\", rev = \"{}\",", head.trim());
     assert!(manifest.contains(&pinned), "{manifest}");
-    assert!(!folder.path().join("project/.cargo").exists());
+    assert!(!folder.at("project/.cargo").exists());
 }
 
 #[test]

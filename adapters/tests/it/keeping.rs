@@ -17,14 +17,13 @@ fn a_neighbor_that_aborts_ends_neither_keep_nor_the_test_of_a_fix() {
     let turns =
         (2..32).map(|zero| format!("deliver 1->2 Count {zero}\n") + &four(zero + 182)).collect::<String>();
     let schedule = format!("{header}{zeros}{counts}{repeats}{turns}deliver 1->2 Count 33\n");
-    fs::write(folder.path().join("a.schedule"), schedule).unwrap();
-    let kept = folder.run("keep a.schedule --name bound");
-    assert!(kept.status.success() && text(&kept.stderr).contains("lack further symptoms"), "{kept:?}");
-    let read = |name| fs::read_to_string(folder.path().join("corpus/canary-fails").join(name)).unwrap();
+    folder.write("a.schedule", schedule);
+    folder.expect_err("keep a.schedule --name bound", 0, "lack further symptoms");
+    let read = |name| fs::read_to_string(folder.at("corpus/canary-fails").join(name)).unwrap();
     assert!(read("bound.bug.toml").contains("count-bounded"));
 
     let fixed = read("bound.schedule").replace("canary-fails", "canary-passes");
-    fs::write(folder.path().join("corpus/canary-fails/bound.schedule"), fixed).unwrap();
+    folder.write("corpus/canary-fails/bound.schedule", fixed);
     let tested = folder.run("regress --fixed bound");
     assert!(text(&tested.stdout).contains("a neighbor ends its process"), "{tested:?}");
     assert_eq!(tested.status.code(), Some(2));

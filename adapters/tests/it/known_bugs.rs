@@ -1,6 +1,6 @@
 //! Known bugs on the built-in targets, with workers.
 
-use crate::common::{Folder, json, text};
+use crate::common::Folder;
 use serde_json::Value;
 
 /// What identifies each failure of a campaign, and its excuse.
@@ -16,12 +16,11 @@ fn a_kept_failure_is_excused_when_it_is_found_again_by_any_number_of_workers() {
     for bug in ["small-raft --set bug=vote-before-sync", "two-phase-commit --set bug=stale-ack-counted"] {
         let folder = Folder::new("kept-again");
         let fuzz = format!("fuzz {bug} --seed 1 --steps 40000 --json");
-        let first = json(&folder.run(&format!("{fuzz} --workers 1")));
+        let first = folder.json(&format!("{fuzz} --workers 1"));
         let id = &first["failures"][0]["id"];
         assert!(!first["failures"][0]["shrunk"][0].is_null(), "{first}");
-        let kept = folder.run(&format!("keep {} --name open", id.as_str().unwrap()));
-        assert!(kept.status.success(), "{}", text(&kept.stderr));
-        let [alone, shared] = [0, 2].map(|workers| json(&folder.run(&format!("{fuzz} --workers {workers}"))));
+        folder.expect(&format!("keep {} --name open", id.as_str().unwrap()), 0);
+        let [alone, shared] = [0, 2].map(|workers| folder.json(&format!("{fuzz} --workers {workers}")));
         assert_eq!(failures(&alone), failures(&shared));
         assert_eq!(failures(&alone)[0][..2], [id, &Value::from("open")], "{alone}");
     }

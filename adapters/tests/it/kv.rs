@@ -1,35 +1,20 @@
 //! The target `kv` through the program: crash states that were counted by hand, and the histories of
 //! failures.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
+use crate::common::{Folder, json};
 use serde_json::Value;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 
-/// Runs the program in a folder of its own; its exit code and JSON.
-fn run(folder: &Path, words: &[&str]) -> (Option<i32>, Value) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
-    let output = command.args(words).arg("--json").current_dir(folder).output().unwrap();
-    let json = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
-    (output.status.code(), json)
+/// The exit code and the JSON of a command.
+fn run(folder: &Folder, line: &str) -> (Option<i32>, Value) {
+    let output = folder.run(&format!("{line} --json"));
+    (output.status.code(), json(&output))
 }
 
-fn folder(name: &str) -> PathBuf {
-    let path = std::env::temp_dir().join(format!("misrule-kv-{}-{name}", std::process::id()));
-    std::fs::create_dir_all(&path).unwrap();
-    path
-}
-
-fn crash_states(folder: &Path, workload: &str, contract: &str, bug: &str) -> (Option<i32>, Value) {
-    let workloads = Path::new(env!("CARGO_MANIFEST_DIR")).join("kv/workloads");
-    let file = workloads.join(format!("{workload}.schedule"));
-    let (contract, bug) = (format!("{contract},block=64"), format!("bug={bug}"));
-    let file = file.to_string_lossy();
-    let mut words = vec!["crash-states", "kv", "--schedule", &*file, "--contract", &*contract];
+fn crash_states(folder: &Folder, workload: &str, contract: &str, bug: &str) -> (Option<i32>, Value) {
+    folder.copy_from("adapters/kv/workloads");
+    let line = format!("crash-states kv --schedule {workload}.schedule --contract {contract},block=64");
     // This property fails without a crash where entries count as stored too early.
-    words.extend(["--set", &*bug, "--set", "without=commit-has-quorum"]);
-    run(folder, &words)
+    run(folder, &format!("{line} --set bug={bug} --set without=commit-has-quorum"))
 }
 
 /// States behind each disk operation of a call, and once more behind the call.
@@ -81,7 +66,7 @@ fn crash_states_are_as_counted_by_hand() {
     ]);
     let snapshot: Vec<_> =
         lead.into_iter().chain([snapshot, points(&[waiting(put)]), points(&[1])]).collect();
-    let folder = folder("states");
+    let folder = Folder::new("kv-states");
     for (workload, calls, sum) in [("append", append, 63), ("snapshot", snapshot, 202)] {
         let (code, told) = crash_states(&folder, workload, "posix-min", "none");
         assert_eq!((code, &told["complete"], &told["failing"]), (Some(0), &true.into(), &0.into()));
@@ -90,14 +75,13 @@ fn crash_states_are_as_counted_by_hand() {
         assert_eq!((states, &told["states"]), (sum, &states.into()), "{workload}: {told:#}");
         assert_eq!(told["points"], points, "{workload}: {told:#}");
     }
-    std::fs::remove_dir_all(&folder).unwrap();
 }
 
 /// Of the bugs that one crash of one node shows. The whole matrix is in `adapters/kv/tests/it/matrix.rs`.
 #[test]
 #[ignore = "slow"]
 fn crash_states_have_a_bugs_state_where_the_contract_permits_it() {
-    let folder = folder("bugs");
+    let folder = Folder::new("kv-bugs");
     for (bug, permitted) in [
         ("none", [false; 4]),
         ("ack-before-sync", [false, true, true, true]),
@@ -118,20 +102,19 @@ fn crash_states_have_a_bugs_state_where_the_contract_permits_it() {
             assert_eq!(fails.contains(&true), wanted, "{bug} under {disk}");
         }
     }
-    std::fs::remove_dir_all(&folder).unwrap();
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_history_of_a_failure_is_checked_alone() {
-    let folder = folder("history");
+    let folder = Folder::new("kv-history");
     let fuzz = "fuzz kv --set bug=stale-read --set model=off --contract explicit-sync --seed 1 --steps 1e6";
-    let (code, told) = run(&folder, &fuzz.split(' ').collect::<Vec<_>>());
+    let (code, told) = run(&folder, fuzz);
     let failure = &told["failures"][0];
     assert_eq!((code, failure["property"].as_str()), (Some(1), Some("linearizable")), "{told:#}");
     let specification = failure["specification"].as_str().unwrap();
     let path = failure["path"].as_str().unwrap().replace("minimized.schedule", "history.jsonl");
-    let (code, told) = run(&folder, &["history", &path, "--spec", specification]);
+    let (code, told) = run(&folder, &format!("history {path} --spec {specification}"));
     assert_eq!((code, told["verdict"].as_str()), (Some(1), Some("fail")), "{told:#}");
     // The checker and the checker of files name the same operation.
     let misplaced = told["explanation"]["misplaced"]["operation"].as_str().unwrap();
@@ -144,11 +127,10 @@ fn the_history_of_a_failure_is_checked_alone() {
     // What clients do to a ring no specification describes.
     let fuzz =
         "fuzz kv --set bug=validated-before-commit --set workload=cycle --set keys=5 --seed 1 --steps 1e6";
-    let (code, told) = run(&folder, &fuzz.split(' ').collect::<Vec<_>>());
+    let (code, told) = run(&folder, fuzz);
     let failure = &told["failures"][0];
     assert_eq!((code, failure["property"].as_str()), (Some(1), Some("ring-intact")), "{told:#}");
     assert!(failure["specification"].is_null(), "{failure:#}");
-    std::fs::remove_dir_all(&folder).unwrap();
 }
 
 /// Each record fills a block, so with large blocks a few late entries grow the disks by much.
@@ -157,6 +139,5 @@ fn the_history_of_a_failure_is_checked_alone() {
 fn large_blocks_do_not_count_as_unbounded_growth() {
     let line =
         "fuzz kv --contract block=65536 --liveness always --steps 30000 --seed 1 --workers 0 --no-minimize";
-    let (code, shown) = run(&folder("blocks"), &line.split(' ').collect::<Vec<_>>());
-    assert_eq!(code, Some(0), "{:#}", shown["failures"]);
+    Folder::new("kv-blocks").expect(line, 0);
 }

@@ -1,22 +1,20 @@
 //! Commands that go on from earlier work, or rewrite it, lose none of it.
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, entries, json, text};
 
 #[test]
 #[ignore = "slow"]
 fn a_broken_build_does_not_minimize_a_corpus_unless_it_is_forced() {
     let folder = Folder::new("broken-build");
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom/echoes-unless-broken.py");
-    let seeds = folder.path().join("seeds");
-    std::fs::create_dir(&seeds).unwrap();
     for value in 1..=5 {
         let header = format!("misrule schedule 2\ntarget echo 0.2.0\nset node=python3 {node}\nset nodes=1");
         let schedule = format!("{header}\ncontract reorder\nseed 1\n\nrequest 1 echo {value} client=1\n");
-        std::fs::write(seeds.join(format!("{value}.schedule")), schedule).unwrap();
+        folder.write(format!("seeds/{value}.schedule"), schedule);
     }
-    let files = || seeds.read_dir().unwrap().count();
+    let files = || entries(folder.at("seeds")).len();
     let line = "corpus minimize seeds --workers 1";
-    assert!(folder.run(line).status.success());
+    folder.expect(line, 0);
     assert_eq!(files(), 5);
     let refused = folder.command(line).env("BROKEN", "1").output().unwrap();
     assert_eq!((refused.status.code(), files()), (Some(65), 5), "{refused:?}");
@@ -32,7 +30,7 @@ fn raising_a_budget_again_and_again_gives_the_campaign_of_the_last_one() {
     {
         let folder = Folder::new("raised");
         let start = "fuzz two-phase-commit --seed 1 --steps-max 300 --workers 1 --json";
-        let whole = json(&folder.run(&format!("{start} {flag} {}", budgets[3])));
+        let whole = folder.json(&format!("{start} {flag} {}", budgets[3]));
         let mut last = folder.run(&format!("{start} {flag} {} --out parts", budgets[0]));
         for budget in &budgets[1..] {
             last = folder.run(&format!("fuzz --resume parts --workers 1 --json {flag} {budget}"));
@@ -50,8 +48,8 @@ fn a_campaign_that_ended_at_a_failure_resumes_past_it() {
     let folder = Folder::new("past-a-failure");
     let start = "fuzz small-raft --set bug=vote-ignores-log --seed 1 --executions 400 --no-minimize \
         --workers 1 --json";
-    let whole = json(&folder.run(&format!("{start} --stop-after 0")));
-    let first = json(&folder.run(&format!("{start} --out parts")));
+    let whole = folder.json(&format!("{start} --stop-after 0"));
+    let first = folder.json(&format!("{start} --out parts"));
     assert!(first["executions"].as_u64() < whole["executions"].as_u64(), "{first}");
     let last = folder.run("fuzz --resume parts --workers 1 --json --stop-after 0");
     assert!(!text(&last.stderr).contains("deterministic"), "{last:?}");
@@ -64,8 +62,7 @@ fn a_campaign_that_ended_at_a_failure_resumes_past_it() {
 #[test]
 fn each_subdirectory_of_a_corpus_keeps_its_coverage() {
     let folder = Folder::new("subdirectories");
-    let points =
-        |name: &str| json(&folder.run(&format!("corpus coverage seeds/{name} --json")))["points"].as_u64();
+    let points = |name: &str| folder.json(&format!("corpus coverage seeds/{name} --json"))["points"].as_u64();
     for name in ["a", "b"] {
         folder.run(&format!(
             "fuzz two-phase-commit --seed 1 --executions 5 --steps-max 50 --corpus seeds/{name}"
@@ -73,7 +70,7 @@ fn each_subdirectory_of_a_corpus_keeps_its_coverage() {
     }
     let before = ["a", "b"].map(points);
     assert!(before[0] > Some(0));
-    assert!(folder.run("corpus minimize seeds").status.success());
+    folder.expect("corpus minimize seeds", 0);
     assert_eq!(["a", "b"].map(points), before);
 }
 
@@ -84,15 +81,9 @@ fn two_bugs_with_one_fingerprint_are_both_new_and_both_kept() {
     for bugs in [bugs, [bugs[1], bugs[0]]] {
         let folder = Folder::new("lookalikes");
         let kept = bugs.map(|bug| {
-            let told = json(
-                &folder.run(&format!("fuzz two-phase-commit --set bug={bug} --seed 5 --steps 5e5 --json")),
-            );
-            let new = told["failures"]
-                .as_array()
-                .unwrap()
-                .iter()
-                .find(|failure| failure["known"] == false)
-                .unwrap();
+            let fuzz = format!("fuzz two-phase-commit --set bug={bug} --seed 5 --steps 5e5 --json");
+            let told = folder.json(&fuzz);
+            let new = told["failures"].as_array().unwrap().iter().find(|it| it["known"] == false).unwrap();
             let keep = || folder.run(&format!("keep --json {}", new["path"].as_str().unwrap()));
             let kept = json(&keep());
             assert_eq!(keep().status.code(), Some(64), "the same schedule is kept once");

@@ -1,17 +1,13 @@
 //! Trouble of the machine is an error that names its cause, and never a failure of a sound target.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
 use crate::common::{Folder, text};
-use std::process::{Command, Output};
+use std::process::Output;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom/echoes-unless-broken.py");
 
 /// Runs a command on the sound node, after this shell code.
 fn run_after(folder: &Folder, setup: &str, line: &str) -> Output {
-    let script = format!("{setup}; exec \"$0\" {line}");
-    let mut command = Command::new("sh");
-    command.args(["-c", &script, env!("CARGO_BIN_EXE_misrule")]).current_dir(folder.path()).output().unwrap()
+    folder.shell(&format!("{setup}; exec \"$0\" {line}"))
 }
 
 fn fuzz(workers: u32) -> String {
@@ -26,9 +22,8 @@ fn a_bad_temporary_directory_is_named() {
     let folder = Folder::new("bad-tmpdir");
     let header =
         format!("misrule schedule 2\ntarget echo 0.2.0\nset node=python3 {NODE}\ncontract reorder\nseed 1\n");
-    std::fs::create_dir(folder.path().join("seeds")).unwrap();
     for file in ["a.schedule", "seeds/a.schedule"] {
-        std::fs::write(folder.path().join(file), &header).unwrap();
+        folder.write(file, &header);
     }
     for line in [
         &fuzz(0),
@@ -67,7 +62,7 @@ fn a_node_that_the_machine_cannot_start_is_no_failure() {
         ("ulimit -v 300000; exec python3 -c 'bytes(10**9)'", 74, "MemoryError"),
         ("echo HeapDumpOnOutOfMemoryError >&2; exit 3", 1, ""),
     ] {
-        let shim = folder.path().join("shim");
+        let shim = folder.at("shim");
         std::fs::write(&shim, script.replace("./shim", shim.to_str().unwrap())).unwrap();
         let output = run_after(&folder, ":", &fuzz(0).replace("node=", "node=sh shim "));
         assert_eq!(output.status.code(), Some(code), "{script}: {output:?}");
@@ -94,7 +89,7 @@ fn a_target_is_blamed_for_its_memory_only_if_it_got_what_it_was_promised() {
 fn nightly_a_limit_on_descriptors_fails_no_sound_target() {
     let folder = Folder::new("descriptors");
     // As a version manager's shim does, it waits for a child that must be watched too.
-    std::fs::write(folder.path().join("shim"), "sh -c 'sleep 0; :'; exec \"$@\"\n").unwrap();
+    folder.write("shim", "sh -c 'sleep 0; :'; exec \"$@\"\n");
     let mut codes = std::collections::BTreeSet::new();
     for limit in (8..32).chain([64]) {
         let workers = limit % 2;
@@ -116,7 +111,7 @@ fn nightly_a_limit_on_descriptors_fails_no_sound_target() {
 fn a_start_script_that_waits_for_an_orphan_does_not_hang() {
     let folder = Folder::new("orphan");
     let script = "( (i=0; while [ $i -lt 20000 ]; do i=$((i + 1)); done) & ) | cat; exec \"$@\"";
-    std::fs::write(folder.path().join("shim"), script).unwrap();
+    folder.write("shim", script);
     let output = run_after(&folder, ":", &fuzz(0).replace("node=", "node=sh shim "));
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }

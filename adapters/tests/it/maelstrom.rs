@@ -104,16 +104,12 @@ fn a_timeout_does_not_overtake_the_earlier_timer_of_a_peer() {
 #[test]
 #[ignore = "slow"]
 fn a_node_starts_again_at_a_later_time() {
-    let told = json(&fuzz(
-        "quirks.py none",
-        "unique-ids --set nodes=1 --contract down=1 --faults crash=300 --executions 2 --steps-max 30",
-    ));
+    let arguments =
+        "unique-ids --set nodes=1 --contract down=1 --faults crash=300 --executions 2 --steps-max 30";
+    let told = json(&fuzz("quirks.py none", arguments));
     assert_eq!(told["verdict"], "pass", "{told:#}");
-    let is_restart = |fault: &&Value| fault["kind"] == "restart";
-    assert!(
-        told["faults"].as_array().unwrap().iter().find(is_restart).unwrap()["applied"].as_u64() > Some(0),
-        "{told:#}"
-    );
+    let restarts = told["faults"].as_array().unwrap().iter().find(|it| it["kind"] == "restart").unwrap();
+    assert!(restarts["applied"].as_u64() > Some(0), "{told:#}");
 }
 
 #[test]
@@ -181,7 +177,7 @@ fn a_panic_in_go_always_replays() {
     let mut build = Command::new("go");
     build.args(["build", "-o", "node", &format!("{PROGRAMS}/go-panic.go")]).current_dir(folder.path());
     assert!(build.status().unwrap().success());
-    let told = json(&folder.run("fuzz echo --set node=./node --set nodes=1 --seed 1 --workers 1 --json"));
+    let told = folder.json("fuzz echo --set node=./node --set nodes=1 --seed 1 --workers 1 --json");
     let failure: &Value = &told["failures"][0];
     assert!(failure["message"].as_str().unwrap().contains("says: panic: THE REASON"), "{told:#}");
     for _ in 0..5 {

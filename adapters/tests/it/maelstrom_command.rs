@@ -10,10 +10,10 @@ use std::process::Output;
 /// Tests the echo node in one of its modes, under a name with a space.
 fn test(folder: &Folder, flags: &str, mode: &str) -> Output {
     let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/maelstrom/echo-in-a-pair.py");
-    std::os::unix::fs::symlink(node, folder.path().join("my node")).unwrap();
-    fs::write(folder.path().join("misrule.toml"), "[echo]\ntarget = \"kafka\"\n").unwrap();
+    std::os::unix::fs::symlink(node, folder.at("my node")).unwrap();
+    folder.write("misrule.toml", "[echo]\ntarget = \"kafka\"\n");
     let line = format!("maelstrom test -w echo --node-count 2 --seed 1 --jobs 1 --out run --json {flags}");
-    folder.command(&line).args(["--bin", "my node", mode]).arg(folder.path().join("mark")).output().unwrap()
+    folder.command(&line).args(["--bin", "my node", mode]).arg(folder.at("mark")).output().unwrap()
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn the_steady_execution_is_measured_and_reports_use_the_nodes_names() {
     assert_eq!(output.status.code(), Some(1));
 
     let path = failure["path"].as_str().unwrap();
-    let read = |name: &str| fs::read_to_string(folder.path().join(path).with_file_name(name)).unwrap();
+    let read = |name: &str| fs::read_to_string(folder.at(path).with_file_name(name)).unwrap();
     assert!(failure["message"].as_str().unwrap().contains(" n0 "), "{told:#}");
     assert!(read("minimized.schedule").contains("\nrequest 0 echo"));
     assert!(read("log.txt").contains("n0  n0 is asked"));
@@ -85,10 +85,9 @@ fn a_failure_that_only_the_steady_execution_has_is_saved_too() {
     assert_eq!((output.status.code(), &told["verdict"]), (Some(1), &"fail".into()), "{told:#}");
     assert_eq!(told["failures"][1]["property"], "node-starts", "{told:#}");
     assert_eq!(told["steady"]["property"], "node-starts");
-    let schedule =
-        fs::read_to_string(folder.path().join(told["failures"][1]["path"].as_str().unwrap())).unwrap();
+    let schedule = folder.read(told["failures"][1]["path"].as_str().unwrap());
     assert!(schedule.contains("set load=100\n"), "{schedule}");
-    let manifest = fs::read_to_string(folder.path().join("run/manifest.json")).unwrap();
+    let manifest = folder.read("run/manifest.json");
     assert!(manifest.contains("\"stop_after_seconds\": 100"), "minimizing keeps its time: {manifest}");
 }
 
@@ -96,9 +95,8 @@ fn a_failure_that_only_the_steady_execution_has_is_saved_too() {
 fn a_node_that_ends_may_have_missed_n0() {
     let folder = Folder::new("command-hint");
     for (names, has_hint) in [("n1", true), ("n0", false)] {
-        let output =
-            folder.run(&format!("fuzz echo --set node=false --set names={names} --no-minimize --workers 1"));
-        assert_eq!(output.status.code(), Some(1));
+        let output = folder
+            .expect(&format!("fuzz echo --set node=false --set names={names} --no-minimize --workers 1"), 1);
         assert_eq!(text(&output.stdout).contains("use `--set names=n0`"), has_hint, "{output:?}");
     }
 }
@@ -125,19 +123,16 @@ request 2 get k0 client=1
 #[ignore = "slow"]
 fn a_schedule_of_the_first_version_keeps_its_failure() {
     let folder = Folder::new("command-old");
-    let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
-    write("store.py", include_str!("../../../fuzzer/cli/src/commands/new/process/store.py"));
-    write("old.schedule", OLD);
-    let told = json(&folder.run("replay old.schedule --json"));
+    folder.write("store.py", include_str!("../../../fuzzer/cli/src/commands/new/process/store.py"));
+    folder.write("old.schedule", OLD);
+    let told = folder.json("replay old.schedule --json");
     assert_eq!((&told["verdict"], &told["version_recorded"]), (&"fail".into(), &"0.1.0".into()), "{told:#}");
     assert_eq!(told["notes"].to_string(), "[]");
 
-    write(
-        "first.schedule",
-        &OLD.replace("schedule 2", "schedule 1").replace("nodes=2", "nodes=2\nset time=simulated"),
-    );
-    assert!(folder.run("migrate first.schedule").status.success());
-    let migrated = fs::read_to_string(folder.path().join("first.schedule")).unwrap();
+    let first = OLD.replace("schedule 2", "schedule 1").replace("nodes=2", "nodes=2\nset time=simulated");
+    folder.write("first.schedule", first);
+    folder.expect("migrate first.schedule", 0);
+    let migrated = folder.read("first.schedule");
     assert!(
         migrated.contains("lin-kv 0.2.0\n") && migrated.contains("set time=simulated\ncontract"),
         "{migrated}"

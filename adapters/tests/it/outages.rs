@@ -1,22 +1,12 @@
 //! Campaigns at a Redis server that hangs or is a cluster, and machines that are replaced.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
-use crate::common::{Folder, Server, free_port, json, text, until};
+use crate::common::{Folder, Server, free_port, json, signal, text, until};
+use rustix::process::Signal;
 use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::Stdio;
 
 fn wait_for(server: &Server, command: &[&str], part: &str) {
     assert!(until(|| server.ask(command).contains(part)), "{command:?} never says `{part}`");
-}
-
-fn signal(process: &Child, name: &str) {
-    let script = format!("kill -{name} {}", process.id());
-    assert!(Command::new("sh").args(["-c", &script]).status().unwrap().success());
-}
-
-fn spawn(folder: &Folder, line: &str) -> Child {
-    folder.command(line).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
 }
 
 #[test]
@@ -26,9 +16,10 @@ fn results_reach_a_server_that_hung_until_the_end() {
     let server = Server::start(&folder);
 
     let line = "fuzz canary-fails --seed 1 --stop-after 0 --workers 1 --json --join";
-    let mut machine = spawn(&folder, &format!("{line} {}", server.url("night")));
+    let mut machine =
+        folder.spawn(&format!("{line} {}", server.url("night")), Stdio::piped(), Stdio::piped());
     wait_for(&server, &["keys", "*"], "joined");
-    signal(&server.process, "STOP");
+    signal(&server.process, Signal::STOP);
     // After this warning it leaves the server alone for longer than it runs.
     let mut unsaid = vec!["does not answer", "count-bounded fails"];
     let mut lines = BufReader::new(machine.stderr.take().unwrap()).lines();
@@ -36,12 +27,12 @@ fn results_reach_a_server_that_hung_until_the_end() {
         let line = lines.next().unwrap().unwrap();
         unsaid.retain(|words| !line.contains(words));
     }
-    signal(&server.process, "CONT");
+    signal(&server.process, Signal::CONT);
     wait_for(&server, &["ping"], "PONG");
-    signal(&machine, "INT");
+    signal(&machine, Signal::INT);
     machine.wait_with_output().unwrap();
     assert_eq!(server.ask(&["hlen", "misrule:{night}:left"]).trim(), "1");
-    let pulled = json(&folder.run(&format!("pull {} --json", server.url("night"))));
+    let pulled = folder.json(&format!("pull {} --json", server.url("night")));
     assert_eq!(pulled["failures"][0]["property"], "count-bounded", "{pulled}");
 }
 
@@ -51,7 +42,7 @@ fn a_new_machine_does_the_rest_of_the_time_and_pull_misses_a_killed_one_until_it
     let folder = Folder::new("replaced");
     let server = Server::start(&folder);
     let line = format!("fuzz canary-passes --seed 1 --workers 1 --json --join {}", server.url("night"));
-    assert_eq!(json(&folder.run(&format!("{line} --time 1s")))["verdict"], "pass");
+    assert_eq!(folder.json(&format!("{line} --time 1s"))["verdict"], "pass");
     let late = folder.run(&format!("{line} --time 1s"));
     assert!(text(&late.stderr).contains("--time counts the whole campaign"), "{late:?}");
     let pull = || folder.run(&format!("pull {} --json", server.url("night")));
@@ -61,15 +52,13 @@ fn a_new_machine_does_the_rest_of_the_time_and_pull_misses_a_killed_one_until_it
     let unstarted = folder.command(&line.replace("--json", "--time 2s")).stdout(full).output().unwrap();
     assert_eq!(unstarted.status.code(), Some(74), "{unstarted:?}");
     assert_eq!(pull().status.code(), Some(0));
-    let mut killed = spawn(&folder, &format!("{line} --out killed"));
+    let mut killed = folder.spawn(&format!("{line} --out killed"), Stdio::piped(), Stdio::piped());
     wait_for(&server, &["hlen", "misrule:{night}:joined"], "3");
     killed.kill().unwrap();
     killed.wait().unwrap();
     let pulled = pull();
     assert_eq!((pulled.status.code(), &json(&pulled)["verdict"]), (Some(2), &"unknown".into()), "{pulled:?}");
-    let resumed =
-        folder.run(&format!("fuzz --resume killed --workers 1 --time 2s --join {}", server.url("night")));
-    assert_eq!(resumed.status.code(), Some(0), "{resumed:?}");
+    folder.expect(&format!("fuzz --resume killed --workers 1 --time 2s --join {}", server.url("night")), 0);
     let pulled = pull();
     assert_eq!(pulled.status.code(), Some(0), "{pulled:?}");
 }
@@ -83,9 +72,7 @@ fn pull_does_not_pass_a_campaign_that_checked_nothing() {
     let line = "fuzz kv --seed 1 --strategy random --executions 50 --steps-max 3 --liveness never \
         --workers 1 --join";
     for line in [line, "pull"] {
-        let output = folder.run(&format!("{line} {}", server.url("night")));
-        assert_eq!(output.status.code(), Some(2), "{output:?}");
-        assert!(text(&output.stderr).contains("ever succeeded"), "{output:?}");
+        folder.expect_err(&format!("{line} {}", server.url("night")), 2, "ever succeeded");
     }
 }
 
@@ -93,15 +80,12 @@ fn pull_does_not_pass_a_campaign_that_checked_nothing() {
 #[ignore = "needs redis-server"]
 fn status_works_on_a_cluster() {
     let folder = Folder::new("cluster");
-    let server = Server::start_with(
-        &folder,
-        &["--cluster-enabled", "yes", "--cluster-port", &free_port().to_string()],
-    );
+    let port = free_port().to_string();
+    let server = Server::start_with(&folder, &["--cluster-enabled", "yes", "--cluster-port", &port]);
     server.ask(&["cluster", "addslotsrange", "0", "16383"]);
     wait_for(&server, &["cluster", "info"], "cluster_state:ok");
-    let fuzzed = folder
-        .run(&format!("fuzz canary-passes --executions 300 --workers 1 --join {}", server.url("night")));
-    assert_eq!(fuzzed.status.code(), Some(0), "{fuzzed:?}");
-    let status = folder.run(&format!("status {}", server.url("night")));
+    let url = server.url("night");
+    folder.expect(&format!("fuzz canary-passes --executions 300 --workers 1 --join {url}"), 0);
+    let status = folder.run(&format!("status {url}"));
     assert!(text(&status.stdout).contains("supervisors=1"), "{status:?}");
 }

@@ -1,7 +1,7 @@
 //! Campaigns find the bugs of kv and raft that take more than a random search. Each has a schedule in
 //! `planted/`, which `checkers.rs` replays with and without the bug.
 
-use crate::common::{Folder, json};
+use crate::common::{Folder, ROOT, entries, failure_path};
 use std::collections::BTreeSet;
 
 /// Target, bug, and the setting that makes it likely.
@@ -47,8 +47,7 @@ const REPLAYED_ONLY: [&str; 23] = [
 
 #[test]
 fn each_schedule_of_kv_and_raft_is_listed() {
-    let schedules = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/planted")).unwrap();
-    let ours = schedules.map(|entry| entry.unwrap().path()).filter(|path| {
+    let ours = entries(format!("{ROOT}/adapters/tests/planted")).into_iter().filter(|path| {
         let text = std::fs::read_to_string(path).unwrap();
         text.contains("\ntarget kv ") || text.contains("\ntarget raft ")
     });
@@ -66,17 +65,10 @@ fn nightly_each_bug_is_found_and_its_schedule_fails_only_with_it() {
             "fuzz {target} --set bug={bug} --set {setting} --seed 3 --steps 6e5 --workers 0 --no-minimize \
              --json"
         );
-        let found = json(&folder.run(&line));
-        let path =
-            found["failures"][0]["path"].as_str().unwrap_or_else(|| panic!("{bug} is not found: {found}"));
-        let schedule = std::fs::read_to_string(folder.path().join(path)).unwrap();
-        std::fs::write(
-            folder.path().join("fixed.schedule"),
-            schedule.replace(&format!("set bug={bug}\n"), ""),
-        )
-        .unwrap();
+        let schedule = folder.read(failure_path(&folder.json(&line)));
+        folder.write("fixed.schedule", schedule.replace(&format!("set bug={bug}\n"), ""));
         // Without the bug, a message that the schedule delivers may never be sent.
-        let fixed = json(&folder.run("replay fixed.schedule --json"));
+        let fixed = folder.json("replay fixed.schedule --json");
         assert!(matches!(fixed["verdict"].as_str(), Some("pass" | "drift")), "{bug}: {fixed}");
     }
 }

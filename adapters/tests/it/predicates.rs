@@ -86,12 +86,8 @@ fn cells_level_off() {
     let lenses = ["predicates@impl"];
     let [short] = cells(&misrule_small_raft::small_raft(), "", lenses, 5_000);
     let [long] = cells(&misrule_small_raft::small_raft(), "", lenses, 15_000);
-    assert!(
-        short.len() > 50 && long.len() < 2 * short.len() && long.len() < 2_000,
-        "{} {}",
-        short.len(),
-        long.len()
-    );
+    let (short, long) = (short.len(), long.len());
+    assert!(short > 50 && long < 2 * short && long < 2_000, "{short} {long}");
 }
 
 #[test]

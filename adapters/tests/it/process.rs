@@ -3,7 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, until};
+use crate::common::{Folder, built, json, until};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -34,17 +34,14 @@ fn finds(workload: &str, node: &str, property: &str) {
 
 #[test]
 fn rust_reads_from_a_cache() {
-    let binary = Path::new(env!("CARGO_BIN_EXE_misrule")).with_file_name("examples").join("lin-kv-node");
-    finds("lin-kv", binary.to_str().unwrap(), "linearizable");
+    finds("lin-kv", built("examples/lin-kv-node").to_str().unwrap(), "linearizable");
 }
 
 #[test]
 fn c_believes_others_about_its_own_count() {
     let folder = Folder::new("gcc");
-    let binary = folder.path().join("g-counter");
-    let built = Command::new("gcc").arg("-O1").arg(program("g-counter.c")).arg("-o").arg(&binary).status();
-    assert!(built.unwrap().success());
-    finds("g-counter", binary.to_str().unwrap(), "recovers-after-heal");
+    folder.compile(program("g-counter.c"), "g-counter", "-O1");
+    finds("g-counter", folder.at("g-counter").to_str().unwrap(), "recovers-after-heal");
 }
 
 #[test]
@@ -57,8 +54,8 @@ fn python_stops_repeating_too_early() {
 #[ignore = "slow"]
 fn a_new_project_has_a_corpus_and_a_bug() {
     let folder = Folder::new("new");
-    assert!(folder.run("new My-Nodes --kind process").status.success());
-    let run = |line: &str| folder.command(line).current_dir(folder.path().join("My-Nodes")).output().unwrap();
+    folder.expect("new My-Nodes --kind process", 0);
+    let run = |line: &str| folder.command(line).current_dir(folder.at("My-Nodes")).output().unwrap();
     assert!(run("regress").status.success());
     let told = json(&run("fuzz store --seed 2 --executions 300 --faults none --no-minimize --json"));
     assert_eq!(told["failures"][0]["property"], "linearizable", "{told:#}");

@@ -6,10 +6,10 @@
 #[path = "../exported/passes.rs"]
 mod exported;
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, PROGRAM, entries, failure_path, http, json, signal, text};
+use rustix::process::Signal;
 use serde_json::Value;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
+use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -26,13 +26,12 @@ fn the_harness_tells_the_canaries_apart() {
 #[ignore = "slow"]
 fn every_target_is_the_same_in_a_fresh_process() {
     let folder = Folder::new("check");
-    let targets = json(&folder.run("list --json"));
+    let targets = folder.json("list --json");
     // What other programs do is not up to misrule.
     let ours = |target: &&Value| target["processes"] == false;
     for target in targets["targets"].as_array().unwrap().iter().filter(ours) {
         let name = target["target"].as_str().unwrap();
-        let output = folder.run(&format!("check {name} --executions 5 --steps 300 --json"));
-        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        let output = folder.expect(&format!("check {name} --executions 5 --steps 300 --json"), 0);
         assert_eq!(json(&output)["processes"], 2);
     }
 }
@@ -40,10 +39,10 @@ fn every_target_is_the_same_in_a_fresh_process() {
 #[test]
 fn a_replay_has_one_hash_in_every_process() {
     let folder = Folder::new("replay");
-    let found = json(&folder.run("fuzz canary-fails --seed 1 --json"));
-    let path = found["failures"][0]["path"].as_str().unwrap();
+    let found = folder.json("fuzz canary-fails --seed 1 --json");
+    let path = failure_path(&found);
     let hashes: Vec<Value> =
-        (0..3).map(|_| json(&folder.run(&format!("replay {path} --json")))["trace_hash"].clone()).collect();
+        (0..3).map(|_| folder.json(&format!("replay {path} --json"))["trace_hash"].clone()).collect();
     assert!(hashes[0].is_string() && hashes.iter().all(|hash| *hash == hashes[0]), "{hashes:?}");
 }
 
@@ -63,17 +62,10 @@ fn colors_come_only_when_asked_for() {
 fn an_interrupt_finishes_and_saves() {
     let folder = Folder::new("interrupt");
     // As `nohup` starts it: the end of the terminal is no interrupt.
-    let mut child = Command::new("sh")
-        .args([
-            "-c",
-            "trap '' HUP; exec \"$0\" fuzz canary-passes --seed 1 --out r",
-            env!("CARGO_BIN_EXE_misrule"),
-        ])
-        .current_dir(folder.path())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
+    let mut shell = Command::new("sh");
+    shell.args(["-c", "trap '' HUP; exec \"$0\" fuzz canary-passes --seed 1 --out r", PROGRAM]);
+    let mut child =
+        shell.current_dir(folder.path()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let mut out = BufReader::new(child.stdout.take().unwrap());
     let mut line = String::new();
     // The line about the missing budget is the last one before the campaign.
@@ -81,28 +73,20 @@ fn an_interrupt_finishes_and_saves() {
         line.clear();
         assert_ne!(out.read_line(&mut line).unwrap(), 0, "the campaign never began");
     }
-    for signal in ["-HUP", "-INT"] {
-        let sent = Command::new("kill").args([signal, &child.id().to_string()]).status().unwrap();
-        assert!(sent.success());
-    }
+    signal(&child, Signal::HUP);
+    signal(&child, Signal::INT);
     let mut rest = String::new();
     out.read_to_string(&mut rest).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(130), "{rest}");
     assert!(rest.contains("verdict=interrupted"), "{rest}");
-    let manifest = std::fs::read(folder.path().join(Path::new("r/manifest.json"))).unwrap();
-    let manifest: Value = serde_json::from_slice(&manifest).unwrap();
+    let manifest: Value = serde_json::from_str(&folder.read("r/manifest.json")).unwrap();
     assert!(manifest["verdict"] == "interrupted" && manifest["end"].is_string(), "{manifest}");
 }
 
 #[test]
 fn a_reader_that_goes_away_is_no_crash() {
     let folder = Folder::new("pipe");
-    let mut child = folder
-        .command("model graph two-phase-commit --size 3")
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
+    let mut child = folder.spawn("model graph two-phase-commit --size 3", Stdio::piped(), Stdio::piped());
     drop(child.stdout.take());
     let output = child.wait_with_output().unwrap();
     assert_eq!((output.status.code(), text(&output.stderr)), (Some(0), String::new()));
@@ -118,20 +102,13 @@ fn line_with(stream: impl Read, part: &str) -> String {
 #[ignore = "slow"]
 fn a_campaign_can_be_watched_in_a_browser_and_leaves_its_page_if_killed() {
     let folder = Folder::new("web");
-    let mut child = folder
-        .command("fuzz canary-fails --stop-after 0 --web --out r")
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
+    let mut child =
+        folder.spawn("fuzz canary-fails --stop-after 0 --web --out r", Stdio::null(), Stdio::piped());
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(|line| line.unwrap());
     let address =
         lines.find_map(|line| Some(line.strip_prefix("live page: http://")?.replace('/', ""))).unwrap();
     let get = |path: &str| {
-        let mut stream = TcpStream::connect(&address).unwrap();
-        write!(stream, "GET /{path} HTTP/1.1\r\nHost: {address}\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
+        let answer = http(&address, &format!("GET /{path} HTTP/1.1\r\nHost: {address}\r\n\r\n"));
         assert!(answer.starts_with("HTTP/1.1 200 OK\r\nContent-Type: text/html"), "{path}: {answer}");
         answer
     };
@@ -145,25 +122,21 @@ fn a_campaign_can_be_watched_in_a_browser_and_leaves_its_page_if_killed() {
     assert!(get(&link).ends_with("</html>\n"));
     child.kill().unwrap();
     child.wait().unwrap();
-    assert_eq!(folder.run("plot r").status.code(), Some(0));
-    let page = std::fs::read_to_string(folder.path().join("r/report.html")).unwrap();
+    folder.expect("plot r", 0);
+    let page = folder.read("r/report.html");
     assert!(page.contains(&format!("<a href=\"{link}\">")) && !page.contains("<script>"), "{page}");
 }
 
 #[test]
 fn a_failure_survives_a_kill_while_it_is_minimized() {
     let folder = Folder::new("killed");
-    let mut child = folder
-        .command("fuzz kv --set bug=torn-tail --contract torn-prefix --seed 1 --out r")
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
+    let fuzz = "fuzz kv --set bug=torn-tail --contract torn-prefix --seed 1 --out r";
+    let mut child = folder.spawn(fuzz, Stdio::null(), Stdio::piped());
     let line = line_with(child.stderr.take().unwrap(), "saved as ");
     child.kill().unwrap();
     child.wait().unwrap();
     let (_, path) = line.split_once("saved as ").unwrap();
-    let replayed = json(&folder.run(&format!("replay {path} --json")));
+    let replayed = folder.json(&format!("replay {path} --json"));
     assert_eq!(replayed["verdict"], "fail", "{replayed}");
 }
 
@@ -172,29 +145,25 @@ fn a_failure_survives_a_kill_while_it_is_minimized() {
 fn a_full_disk_costs_the_large_files_only() {
     let folder = Folder::new("full");
     // No file may be larger than 8 or 16 KiB, as the shell counts: a disk that is nearly full.
-    let program = env!("CARGO_BIN_EXE_misrule");
     let fuzz =
         "fuzz kv --set bug=torn-tail --contract torn-prefix --seed 1 --steps-max 100 --no-minimize --out r";
-    let line = format!("trap '' XFSZ; ulimit -f 16; exec {program} {fuzz}");
-    let output = Command::new("sh").args(["-c", &line]).current_dir(folder.path()).output().unwrap();
+    let output = folder.shell(&format!("trap '' XFSZ; ulimit -f 16; exec \"$0\" {fuzz}"));
     let (out, err) = (text(&output.stdout), text(&output.stderr));
     assert_eq!(output.status.code(), Some(74), "{err}");
     assert!(err.contains("cannot write ") && err.contains("trace.jsonl"), "{err}");
     assert!(out.contains("verdict=fail"), "the result is told all the same: {out}");
-    let found = std::fs::read_dir(folder.path().join("r/failures")).unwrap().next().unwrap().unwrap().path();
+    let found = entries(folder.at("r/failures")).remove(0);
     assert!(found.join("found.schedule").exists() && !found.join("trace.jsonl").exists());
-    let left = std::fs::read_dir(&found)
-        .unwrap()
-        .filter(|file| file.as_ref().unwrap().path().extension().is_some_and(|ending| ending == "part"));
-    assert_eq!(left.count(), 0, "no half of a file takes the room of others");
+    let has_part = entries(found).iter().any(|file| file.extension().is_some_and(|ending| ending == "part"));
+    assert!(!has_part, "no half of a file takes the room of others");
 }
 
 #[test]
 fn outputs_are_checked_before_the_work() {
     let folder = Folder::new("outputs");
-    let found = json(&folder.run("fuzz canary-fails --seed 1 --json"));
-    let path = found["failures"][0]["path"].as_str().unwrap();
-    std::fs::write(folder.path().join("taken"), "mine").unwrap();
+    let found = folder.json("fuzz canary-fails --seed 1 --json");
+    let path = failure_path(&found);
+    folder.write("taken", "mine");
     for line in [
         &format!("minimize {path} --out missing/x"),
         &format!("minimize {path} --out taken"),
@@ -205,11 +174,9 @@ fn outputs_are_checked_before_the_work() {
         "audit canary-passes --executions 1000000000 --out taken",
         &format!("crash-states --schedule {path} --out taken"),
     ] {
-        let output = folder.run(line);
-        let err = text(&output.stderr);
-        assert!(output.status.code() == Some(64) && err.contains("output f"), "{line}: {err}");
+        folder.expect_err(line, 64, "output f");
     }
-    assert_eq!(std::fs::read_to_string(folder.path().join("taken")).unwrap(), "mine");
+    assert_eq!(folder.read("taken"), "mine");
 }
 
 #[test]
@@ -224,10 +191,8 @@ fn full_links_are_no_failure_of_a_sound_target() {
         } else {
             "--contract capacity=1"
         };
-        let output = folder.run(&format!(
-            "fuzz {target} {settings} --seed 1 --executions 300 --steps-max 500 --liveness always"
-        ));
-        assert_eq!(output.status.code(), Some(0), "{target}: {}", text(&output.stdout));
+        let budget = "--seed 1 --executions 300 --steps-max 500";
+        folder.expect(&format!("fuzz {target} {settings} {budget} --liveness always"), 0);
     }
 }
 

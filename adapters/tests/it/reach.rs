@@ -1,7 +1,7 @@
 //! The search can draw each step of each known failure, and a campaign names the faults that it never
 //! injected.
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, text};
 use misrule_testing::assert_drawable;
 
 #[test]
@@ -26,7 +26,7 @@ fn a_campaign_names_the_faults_that_were_allowed_and_never_happened() {
         ("--contract fsync-keeps --strategy random", r#"["crash-point","sync-fails"]"#),
         ("--contract fsync-keeps --strategy random --faults none", "[]"),
     ] {
-        let summary = json(&folder.run(&format!("{fuzz} {flags} --json")));
+        let summary = folder.json(&format!("{fuzz} {flags} --json"));
         assert_eq!(summary["faults_untested"].to_string(), untested, "{flags}");
     }
     let summary = text(&folder.run(&format!("{fuzz} --strategy random")).stdout);

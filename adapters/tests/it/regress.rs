@@ -2,10 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, PROGRAM, ROOT, entries, json, text};
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 
@@ -25,9 +24,7 @@ pub(crate) fn misbehaving(misdeed: &str, expect: &str) -> String {
 #[ignore = "slow"]
 fn a_schedule_that_kills_its_process_is_one_result() {
     let folder = Folder::new("regress");
-    let corpus = folder.path().join("corpus");
-    std::fs::create_dir_all(&corpus).unwrap();
-    let put = |name: &str, text: &str| std::fs::write(corpus.join(format!("{name}.schedule")), text).unwrap();
+    let put = |name: &str, text: &str| folder.write(format!("corpus/{name}.schedule"), text);
     let misdeeds = [
         ("aborts", "process-survives"),
         ("overflows-stack", "stack-bounded"),
@@ -63,22 +60,19 @@ fn a_schedule_that_kills_its_process_is_one_result() {
 #[test]
 fn guards_fail_with_the_bugs_that_they_name() {
     let folder = Folder::new("guards");
-    let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("corpus");
     let mut guards = 0;
-    for target in
-        std::fs::read_dir(corpus).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir())
-    {
-        for file in std::fs::read_dir(target).unwrap() {
-            let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
+    for target in entries(format!("{ROOT}/corpus")).into_iter().filter(|path| path.is_dir()) {
+        for file in entries(target) {
+            let text = std::fs::read_to_string(file).unwrap();
             let Some((_, bug)) = text.split_once("`bug=") else { continue };
             let bug = bug.split('`').next().unwrap();
             guards += 1;
             let text = text.replace("\ncontract ", &format!("\nset bug={bug}\ncontract "));
-            std::fs::write(folder.path().join(format!("{guards}-{bug}.schedule")), text).unwrap();
+            folder.write(format!("{guards}-{bug}.schedule"), text);
         }
     }
     assert!(guards >= 6, "only {guards} guards found");
-    let object = json(&folder.run("regress . --json"));
+    let object = folder.json("regress . --json");
     assert_eq!(object["outcomes"]["fails-otherwise"], guards, "{object:#}");
 }
 
@@ -103,28 +97,22 @@ fn scripts(workflow: &str) -> Vec<String> {
 /// Runs the workflow's steps for two nights, with budgets made short and `cargo run` replaced by the program.
 #[test]
 fn the_workflow_of_a_new_project_works() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let root = Path::new(ROOT);
     let folder = Folder::new("workflow");
     let mut new = folder.command("new project --misrule");
     assert!(new.arg(root).status().unwrap().success());
-    let workflow = folder.path().join("project/.github/workflows/misrule.yml");
-    let mut scripts = scripts(&std::fs::read_to_string(workflow).unwrap());
+    let mut scripts = scripts(&folder.read("project/.github/workflows/misrule.yml"));
     // The tests of `new` run these.
     scripts.retain(|script| !script.contains("git clone "));
     assert_eq!(scripts.len(), 8, "{scripts:?}");
 
-    let corpus = folder.path().join("corpus/canary-passes");
-    std::fs::create_dir_all(&corpus).unwrap();
-    std::fs::copy(root.join("corpus/canary-passes/starts-again.schedule"), corpus.join("a.schedule"))
-        .unwrap();
-    let cargo = folder.path().join("cargo");
-    let program = env!("CARGO_BIN_EXE_misrule");
+    let schedule = include_str!("../../../corpus/canary-passes/starts-again.schedule");
+    folder.write("corpus/canary-passes/a.schedule", schedule);
     let shim = format!(
-        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\n\
-         exec {program} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 30m/--steps 500/')\n"
+        "[ \"$1\" = build ] && exit\nshift 3\n\
+         exec {PROGRAM} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 30m/--steps 500/')"
     );
-    std::fs::write(&cargo, shim).unwrap();
-    std::fs::set_permissions(&cargo, std::fs::Permissions::from_mode(0o755)).unwrap();
+    folder.write_script("cargo", &shim);
     let path = format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap());
     let run = |script: &str| {
         let mut shell = Command::new("bash");
@@ -135,17 +123,17 @@ fn the_workflow_of_a_new_project_works() {
         assert!(output.status.success(), "{script}\n{output:?}");
         text(&output.stdout)
     };
-    std::fs::write(folder.path().join("variables"), "").unwrap();
+    folder.write("variables", "");
     let commit = "git -c user.name=x -c user.email=x commit -q --allow-empty -m x";
+    folder.write_script("target/release/canary-passes", &format!("exec {PROGRAM} \"$@\""));
     run(&format!(
-        "git init -q; git remote add origin .; {commit}; {commit}; mkdir -p target/release; \
-         printf '#!/bin/sh\\nexec {program} \"$@\"\\n' >target/release/$TARGET; chmod +x target/release/*; \
+        "git init -q; git remote add origin .; {commit}; {commit}; \
          printf 'BASE=%s\\nGITHUB_SHA=%s\\n' $(git rev-parse HEAD~ HEAD) >variables"
     ));
     for script in &scripts {
         run(script);
     }
-    assert!(folder.path().join("junit.xml").exists() && folder.path().join("fuzz.xml").exists());
+    assert!(folder.at("junit.xml").exists() && folder.at("fuzz.xml").exists());
     run(r#"test "$(git rev-parse HEAD)" = "$GITHUB_SHA""#);
     assert!(run(&scripts[3]).contains(" on_base=0\n"), "{scripts:?}");
     let second: Vec<String> = scripts[5..].iter().map(|script| run(script)).collect();

@@ -2,18 +2,18 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text, until};
+use crate::common::{Folder, PROGRAM, entries, failure_path, json, signal, text, until};
+use rustix::process::Signal;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
 use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_misrule");
 const FUZZ: &str = "fuzz two-phase-commit --strategy frontier --steps-max 200";
 
 fn names(folder: &Folder, directory: &str) -> BTreeSet<OsString> {
-    let files = fs::read_dir(folder.path().join(directory)).into_iter().flatten();
+    let files = fs::read_dir(folder.at(directory)).into_iter().flatten();
     files.map(|file| file.unwrap().file_name()).collect()
 }
 
@@ -23,7 +23,7 @@ fn workers_and_resuming_change_neither_results_nor_files() {
     let folder = Folder::new("seeds-workers");
     let grown = |name: &str, flags: &str| {
         folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus {name}"));
-        json(&folder.run(&format!("{FUZZ} --seed 2 --corpus {name} --json {flags}")))
+        folder.json(&format!("{FUZZ} --seed 2 --corpus {name} --json {flags}"))
     };
     let alone = grown("a", "--workers 0 --steps 25000");
     assert!(
@@ -34,7 +34,7 @@ fn workers_and_resuming_change_neither_results_nor_files() {
     assert_eq!(names(&folder, "a"), names(&folder, "b"));
     // Its directory has grown since it began.
     let begun = grown("c", "--workers 1 --steps 12500 --out run");
-    let resumed = json(&folder.run("fuzz --resume run --steps 25000 --json"));
+    let resumed = folder.json("fuzz --resume run --steps 25000 --json");
     assert_eq!(resumed["corpus"]["seeds"], begun["corpus"]["seeds"], "{resumed}");
     assert!(resumed["steps"].as_u64() >= Some(25_000), "{resumed}");
 }
@@ -44,12 +44,11 @@ fn workers_and_resuming_change_neither_results_nor_files() {
 fn a_campaign_says_if_it_had_no_time_for_its_whole_corpus() {
     let folder = Folder::new("seeds-time");
     folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus seeds --workers 0"));
-    let one = fs::read_dir(folder.path().join("seeds")).unwrap().next().unwrap().unwrap().path();
-    let header = fs::read_to_string(one).unwrap().split_once("\n\n").unwrap().0.to_owned();
+    let one = folder.read(entries(folder.at("seeds")).remove(0));
+    let (header, _) = one.split_once("\n\n").unwrap();
     for restarts in 1..=300 {
         let steps = "crash 2\nrestart 2\n".repeat(restarts);
-        fs::write(folder.path().join(format!("seeds/{restarts}.schedule")), format!("{header}\n\n{steps}"))
-            .unwrap();
+        folder.write(format!("seeds/{restarts}.schedule"), format!("{header}\n\n{steps}"));
     }
     for (budget, skips) in [("--time 1ms", true), ("--steps 1", false)] {
         let said = text(&folder.run(&format!("{FUZZ} --seed 2 --corpus seeds --workers 0 {budget}")).stderr);
@@ -60,37 +59,29 @@ fn a_campaign_says_if_it_had_no_time_for_its_whole_corpus() {
 #[test]
 fn changed_code_is_offered_a_campaign_from_the_old_coverage() {
     let folder = Folder::new("seeds-offer");
-    let first = json(
-        &folder.run(&format!("{FUZZ} --seed 1 --set managers=2 --steps 3000 --workers 1 --out run --json")),
-    );
-    let changed = folder.path().join("changed");
+    let first =
+        folder.json(&format!("{FUZZ} --seed 1 --set managers=2 --steps 3000 --workers 1 --out run --json"));
+    let changed = folder.at("changed");
     fs::copy(PROGRAM, &changed).unwrap();
     fs::File::options().append(true).open(&changed).unwrap().write_all(b"other code").unwrap();
-    let shell = |line: &str| {
-        Command::new("sh").args(["-c", &format!("./{line}")]).current_dir(folder.path()).output().unwrap()
-    };
+    let shell = |line: &str| folder.shell(&format!("./{line}"));
     let refused = shell("changed fuzz --resume run");
     assert_eq!(refused.status.code(), Some(64), "{refused:?}");
     let second = json(&shell(&format!("{} --json", text(&refused.stderr).lines().last().unwrap().trim())));
     let cells: u64 = first["cells"].as_object().unwrap().values().map(|count| count.as_u64().unwrap()).sum();
-    assert_eq!(
-        (&second["corpus"]["points"], &second["settings"]),
-        (&cells.into(), &first["settings"]),
-        "{second}"
-    );
+    assert!(second["corpus"]["points"] == cells && second["settings"] == first["settings"], "{second}");
     assert_eq!(second["guidance"], "frontier");
 }
 
 #[test]
 fn a_kill_leaves_a_usable_directory() {
     let folder = Folder::new("seeds-kill");
-    let spawn =
-        |line: &str| folder.command(line).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    let spawn = |line: &str| folder.spawn(line, Stdio::null(), Stdio::null());
     let mut campaign = spawn(&format!("{FUZZ} --seed 1 --workers 1 --corpus seeds"));
     assert!(until(|| names(&folder, "seeds").len() > 40));
     campaign.kill().unwrap();
     campaign.wait().unwrap();
-    let coverage = || json(&folder.run("corpus coverage seeds --json"));
+    let coverage = || folder.json("corpus coverage seeds --json");
     let (before, files) = (coverage(), names(&folder, "seeds"));
     assert!(before["unused"][0].is_null() && before["lost"] == 0, "{before}");
     let mut minimizing = spawn("corpus minimize seeds");
@@ -104,18 +95,15 @@ fn a_kill_leaves_a_usable_directory() {
 fn a_full_disk_is_named_and_costs_no_coverage() {
     let folder = Folder::new("seeds-full");
     folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus seeds"));
-    let points = || json(&folder.run("corpus coverage seeds --json"))["points"].clone();
+    let points = || folder.json("corpus coverage seeds --json")["points"].clone();
     let before = points();
-    let line = format!("trap '' XFSZ; ulimit -f 0; exec {PROGRAM} corpus minimize seeds");
-    let output = Command::new("sh").args(["-c", &line]).current_dir(folder.path()).output().unwrap();
-    assert!(
-        output.status.code() == Some(74) && text(&output.stderr).contains("cannot write seeds/"),
-        "{output:?}"
-    );
+    let output = folder.shell("trap '' XFSZ; ulimit -f 0; exec \"$0\" corpus minimize seeds");
+    assert_eq!(output.status.code(), Some(74), "{output:?}");
+    assert!(text(&output.stderr).contains("cannot write seeds/"), "{output:?}");
     assert_eq!(points(), before);
-    let output = folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus /proc/misrule"));
-    assert!(output.status.code() == Some(74) && text(&output.stdout).contains("verdict=pass"), "{output:?}");
-    assert!(text(&output.stderr).contains("new schedules were not added to /proc/misrule"), "{output:?}");
+    let line = format!("{FUZZ} --seed 1 --steps 3000 --corpus /proc/misrule");
+    let output = folder.expect_err(&line, 74, "new schedules were not added to /proc/misrule");
+    assert!(text(&output.stdout).contains("verdict=pass"), "{output:?}");
 }
 
 #[test]
@@ -123,17 +111,14 @@ fn a_seed_that_kills_its_process_is_one_failure() {
     let folder = Folder::new("seeds-fatal");
     // A campaign reads a large corpus only after it has searched without it, so the schedule must be short.
     let fuzz = "fuzz canary-passes --set misbehaves=aborts --steps-max 1500 --workers 1 --json";
-    let found = json(&folder.run(&format!("{fuzz} --seed 1")));
-    let schedule =
-        fs::read_to_string(folder.path().join(found["failures"][0]["path"].as_str().unwrap())).unwrap();
+    let found = folder.json(&format!("{fuzz} --seed 1"));
+    let schedule = folder.read(failure_path(&found));
     let lines: Vec<&str> = schedule.lines().filter(|line| !line.starts_with("expect ")).collect();
-    fs::create_dir(folder.path().join("seeds")).unwrap();
-    fs::write(folder.path().join("seeds/fatal.schedule"), lines.join("\n") + "\n").unwrap();
-    let told = json(&folder.run("corpus minimize seeds --json"));
+    folder.write("seeds/fatal.schedule", lines.join("\n") + "\n");
+    let told = folder.json("corpus minimize seeds --json");
     assert!(told["failing"][0].as_str().is_some_and(|line| line.contains("fatal.schedule")), "{told}");
-    let again = json(&folder.run(&format!("{fuzz} --seed 2 --corpus seeds")));
-    let saved =
-        fs::read_to_string(folder.path().join(again["failures"][0]["path"].as_str().unwrap())).unwrap();
+    let again = folder.json(&format!("{fuzz} --seed 2 --corpus seeds"));
+    let saved = folder.read(failure_path(&again));
     assert_eq!(saved, schedule);
 }
 
@@ -145,22 +130,19 @@ fn a_failing_seed_ends_the_campaign_before_a_large_corpus_is_replayed() {
     folder.run(&format!("{fuzz} --strategy frontier --seed 1 --steps 20000"));
     // Each copy has other draws, and so is another seed.
     for file in names(&folder, "seeds") {
-        let text = fs::read_to_string(folder.path().join("seeds").join(&file)).unwrap();
+        let text = fs::read_to_string(folder.at("seeds").join(&file)).unwrap();
         let seed = text.lines().find(|line| line.starts_with("seed ")).unwrap();
         for copy in 0..15 {
-            let path = folder.path().join(format!("seeds/{copy}-{}", file.display()));
-            fs::write(path, text.replace(seed, &format!("seed {copy}"))).unwrap();
+            let copied = text.replace(seed, &format!("seed {copy}"));
+            folder.write(format!("seeds/{copy}-{}", file.display()), copied);
         }
     }
     let before = names(&folder, "seeds");
     let [alone, shared] = [0, 2].map(|workers| {
         for added in names(&folder, "seeds").difference(&before) {
-            fs::remove_file(folder.path().join("seeds").join(added)).unwrap();
+            fs::remove_file(folder.at("seeds").join(added)).unwrap();
         }
-        json(
-            &folder
-                .run(&format!("{fuzz} --seed 2 --set bug=ignore-no-vote --workers {workers} --lens shape")),
-        )
+        folder.json(&format!("{fuzz} --seed 2 --set bug=ignore-no-vote --workers {workers} --lens shape"))
     });
     for told in [&alone, &shared] {
         let [replayed, seeds] = ["replayed", "seeds"].map(|key| told["corpus"][key].as_u64().unwrap());
@@ -172,12 +154,11 @@ fn a_failing_seed_ends_the_campaign_before_a_large_corpus_is_replayed() {
 #[test]
 fn a_recorded_failure_does_not_keep_the_seeds_from_being_read() {
     let folder = Folder::new("seeds-recorded");
-    let found = json(&folder.run("fuzz canary-passes --set misbehaves=aborts --workers 1 --json --seed 1"));
-    let kept = folder.run(&format!("keep {}", found["failures"][0]["path"].as_str().unwrap()));
-    assert!(kept.status.success(), "{kept:?}");
+    let found = folder.json("fuzz canary-passes --set misbehaves=aborts --workers 1 --json --seed 1");
+    folder.expect(&format!("keep {}", failure_path(&found)), 0);
     let fuzz = "fuzz canary-passes --workers 1 --json --seed 1 --steps 500 --corpus seeds";
     folder.run(fuzz);
-    let warm = json(&folder.run(fuzz));
+    let warm = folder.json(fuzz);
     assert!(warm["corpus"]["replayed"].as_u64() > Some(0) && warm["verdict"] == "pass", "{warm}");
 }
 
@@ -186,13 +167,11 @@ fn a_campaign_that_is_interrupted_at_its_start_replays_its_seeds_on_resume() {
     let folder = Folder::new("seeds-interrupted");
     folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus seeds"));
     let seeds = names(&folder, "seeds").len();
-    let mut fuzz = Command::new(PROGRAM);
-    fuzz.args(format!("{FUZZ} --seed 2 --corpus seeds --workers 1 --out run").split(' '));
-    let mut child =
-        fuzz.current_dir(folder.path()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    assert!(until(|| folder.path().join("run/campaign.toml").exists()));
-    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
+    let line = format!("{FUZZ} --seed 2 --corpus seeds --workers 1 --out run");
+    let mut child = folder.spawn(&line, Stdio::null(), Stdio::null());
+    assert!(until(|| folder.at("run/campaign.toml").exists()));
+    signal(&child, Signal::INT);
     child.wait().unwrap();
-    let resumed = json(&folder.run("fuzz --resume run --steps 1000 --json"));
+    let resumed = folder.json("fuzz --resume run --steps 1000 --json");
     assert_eq!(resumed["corpus"]["replayed"], seeds, "{resumed}");
 }

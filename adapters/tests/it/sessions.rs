@@ -6,6 +6,7 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::common::{Folder, PROGRAM, ROOT};
 use crate::console::sessions;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -47,8 +48,7 @@ pub(crate) fn blocks<'a>(page: &'a str, info: &'a str) -> impl Iterator<Item = &
 /// A search path on which our programs come first. The examples are packages of their own, which
 /// `--workspace` builds.
 fn search_path() -> std::ffi::OsString {
-    let program = Path::new(env!("CARGO_BIN_EXE_misrule"));
-    let folder = program.parent().unwrap();
+    let folder = Path::new(PROGRAM).parent().unwrap();
     let others = std::env::var_os("PATH").unwrap_or_default();
     std::env::join_paths([folder.to_owned()].into_iter().chain(std::env::split_paths(&others))).unwrap()
 }
@@ -56,34 +56,29 @@ fn search_path() -> std::ffi::OsString {
 #[test]
 #[ignore = "needs redis-server"]
 fn sessions_print_what_the_pages_show() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let root = Path::new(ROOT);
     let mut problems = Vec::new();
     let pages = pages();
     assert!(pages.contains_key("README.md") && pages.len() > 15, "{:?}", pages.keys());
     for (page, text) in pages {
-        let name = format!("misrule-sessions-{}-{}", std::process::id(), page.replace('/', "-"));
-        let folder = std::env::temp_dir().join(name);
-        std::fs::create_dir_all(&folder).unwrap();
-        std::os::unix::fs::symlink(root.join("adapters"), folder.join("adapters")).unwrap();
-        std::fs::copy(root.join("adapters/process/tla/counter.py"), folder.join("counter.py")).unwrap();
+        let folder = Folder::new(&page.replace('/', "-"));
+        std::os::unix::fs::symlink(root.join("adapters"), folder.at("adapters")).unwrap();
+        folder.write("counter.py", include_str!("../../process/tla/counter.py"));
         if text.contains(FIGURE_8) {
-            for file in std::fs::read_dir(root.join(FIGURE_8)).unwrap().map(Result::unwrap) {
-                std::fs::copy(file.path(), folder.join(file.file_name())).unwrap();
-            }
+            folder.copy_from(FIGURE_8);
         }
         let sessions = sessions(&text);
         assert!(!sessions.is_empty(), "{page} has no session");
         for (name, text) in files(&text) {
-            std::fs::write(folder.join(name), text).unwrap();
+            folder.write(name, text);
         }
         for session in sessions {
             let mut shell = Command::new("sh");
             let command = session.command.replacen("demo -- ", "demo ", 1);
-            shell.args(["-c", &command]).env("PATH", search_path()).current_dir(&folder);
+            shell.args(["-c", &command]).env("PATH", search_path()).current_dir(folder.path());
             let output = shell.env_remove("CLICOLOR_FORCE").output().unwrap();
             problems.extend(session.problem(&output).map(|problem| format!("{page}: {problem}")));
         }
-        std::fs::remove_dir_all(&folder).unwrap();
     }
     assert!(problems.is_empty(), "{}", problems.join("\n\n"));
 }

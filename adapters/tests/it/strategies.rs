@@ -2,23 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::common::Folder;
 use serde_json::Value;
-use std::path::PathBuf;
-use std::process::Command;
-
-struct Folder(PathBuf);
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
-fn json(folder: &Folder, line: &str) -> Value {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
-    let output = command.args(line.split_whitespace()).current_dir(&folder.0).output().unwrap();
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{line}: {error}: {output:?}"))
-}
 
 fn names(list: &Value, of: &str, name: &str) -> Vec<String> {
     list[of].as_array().unwrap().iter().map(|row| row[name].as_str().unwrap().to_owned()).collect()
@@ -27,9 +12,8 @@ fn names(list: &Value, of: &str, name: &str) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
-    let folder = Folder(std::env::temp_dir().join(format!("misrule-strategies-{}", std::process::id())));
-    std::fs::create_dir_all(&folder.0).unwrap();
-    let mut list = json(&folder, "list --json");
+    let folder = Folder::new("strategies");
+    let mut list = folder.json("list --json");
     // What other programs do is not up to misrule.
     list["targets"].as_array_mut().unwrap().retain(|target| target["processes"] == false);
     let (targets, strategies) = (names(&list, "targets", "target"), names(&list, "strategies", "name"));
@@ -40,7 +24,7 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
         for strategy in strategies.iter().filter(|name| target == "kv" || !name.starts_with("frontier-")) {
             let line =
                 format!("fuzz {target} --strategy {strategy} --seed 7 --steps 2000 --stop-after 0 --json");
-            let (first, second) = (json(&folder, &line), json(&folder, &line));
+            let (first, second) = (folder.json(&line), folder.json(&line));
             assert_eq!(first["corpus_digest"], second["corpus_digest"], "{line}");
             assert_eq!(first["steps"], second["steps"], "{line}");
             let done = first["steps"].as_u64().unwrap() >= 2_000 || first["exhausted"] == true;
@@ -61,7 +45,7 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
             }
             let lens = format!("role+commit@{view}");
             let line = format!("fuzz {target} --lens {lens} --seed 7 --steps 2000 --stop-after 0 --json");
-            assert!(json(&folder, &line)["cells"][&lens].as_u64().unwrap() > 0, "{line}");
+            assert!(folder.json(&line)["cells"][&lens].as_u64().unwrap() > 0, "{line}");
         }
         // Edges need a build of their own, and goals a target that has some.
         for signal in names(&list, "signals", "name")
@@ -72,7 +56,7 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
                 "fuzz {target} --strategy frontier --lens {signal} --seed 7 --steps 2000 --stop-after 0 \
                  --json"
             );
-            let (first, second) = (json(&folder, &line), json(&folder, &line));
+            let (first, second) = (folder.json(&line), folder.json(&line));
             assert_eq!(first["corpus_digest"], second["corpus_digest"], "{line}");
             assert!(first["cells"][&signal].as_u64().unwrap() > 0, "{line}: {}", first["cells"]);
         }

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::common::PROGRAM;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -27,8 +28,7 @@ fn files(endings: &[&str]) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     let mut folders = vec![root().to_owned()];
     while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(&folder).unwrap() {
-            let path = entry.unwrap().path();
+        for path in crate::common::entries(folder) {
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
             if ignored.contains(&path) {
                 continue;
@@ -364,7 +364,7 @@ fn the_architecture_names_paths_that_exist() {
 
 /// What `misrule WORDS --help` prints, or nothing where it refuses.
 fn help(words: &[&str]) -> Option<String> {
-    let output = Command::new(env!("CARGO_BIN_EXE_misrule")).args(words).arg("--help").output().unwrap();
+    let output = Command::new(PROGRAM).args(words).arg("--help").output().unwrap();
     output.status.success().then(|| String::from_utf8(output.stdout).unwrap())
 }
 

@@ -19,10 +19,7 @@ const ADAPTERS: &str = env!("CARGO_MANIFEST_DIR");
 fn ours(name: &str) -> Folder {
     let folder = Folder::new(&format!("tla-{name}"));
     for adapter in ["process", "raft", "small-raft", "two-phase-commit"] {
-        for file in fs::read_dir(Path::new(ADAPTERS).join(adapter).join("tla")).unwrap() {
-            let file = file.unwrap();
-            fs::copy(file.path(), folder.path().join(file.file_name())).unwrap();
-        }
+        folder.copy_from(&format!("adapters/{adapter}/tla"));
     }
     folder
 }
@@ -35,7 +32,7 @@ fn with_shared(name: &str) -> Folder {
     let folder = ours(name);
     let commit = "examples/transaction_commit";
     for (place, file) in [("raft", "etcdraft.tla"), (commit, "TwoPhase.tla"), (commit, "TCommit.tla")] {
-        fs::write(folder.path().join(file), fs::read(shared.join(place).join(file)).unwrap()).unwrap();
+        folder.write(file, fs::read(shared.join(place).join(file)).unwrap());
     }
     let mut tar = Command::new("tar");
     tar.arg("-xzf").arg(shared.join("traces.tar.gz")).arg("bug").current_dir(folder.path());
@@ -44,10 +41,9 @@ fn with_shared(name: &str) -> Folder {
 }
 
 fn edit(folder: &Folder, file: &str, old: &str, new: &str) {
-    let path = folder.path().join(file);
-    let text = fs::read_to_string(&path).unwrap();
+    let text = folder.read(file);
     assert!(text.contains(old), "{file} has no {old}");
-    fs::write(path, text.replace(old, new)).unwrap();
+    folder.write(file, text.replace(old, new));
 }
 
 /// A random campaign that only the specification checks, in every step.
@@ -82,7 +78,7 @@ fn is_an_error(output: &Output, words: &str) {
 /// Replays a target's recorded failures. Returns how many there are, and the bugs that the specification
 /// accepts.
 fn accepted(folder: &Folder, target: &str, module: &str) -> (usize, Vec<String>) {
-    let names = fs::read_dir(folder.path().join("bug")).unwrap().map(|file| file.unwrap().file_name());
+    let names = fs::read_dir(folder.at("bug")).unwrap().map(|file| file.unwrap().file_name());
     let bug = |name: &str| Some(name.strip_prefix(target)?.strip_suffix(".schedule")?[1..].to_owned());
     let mut bugs: Vec<String> = names.filter_map(|name| bug(name.to_str()?)).collect();
     bugs.sort();
@@ -99,16 +95,12 @@ fn accepted(folder: &Folder, target: &str, module: &str) -> (usize, Vec<String>)
 /// Follows executions in which nodes crash or meet disk errors in the middle of calls. Campaigns draw few of
 /// those.
 fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: &[(&str, &str)]) {
-    let read = |name: &str| fs::read(folder.path().join(name)).ok();
+    let read = |name: &str| fs::read(folder.at(name)).ok();
     let [module, config] = ["tla", "cfg"].map(|ending| format!("{module}.{ending}"));
     let (root, config) = ((&*module, &*read(&module).unwrap()), (&*config, &*read(&config).unwrap()));
     let sources = Sources::gather(root, config, |name| Ok(read(name))).unwrap();
-    let target = attach(
-        target,
-        misrule_tla::Spec::load(&sources).unwrap(),
-        &Options { alone: true, ..Options::default() },
-    )
-    .unwrap();
+    let options = Options { alone: true, ..Options::default() };
+    let target = attach(target, misrule_tla::Spec::load(&sources).unwrap(), &options).unwrap();
     let mut run = open(&target, settings, "fsync-keeps", &[]);
     let cut: Also = |node, rng| match rng.below(8) {
         0 => Choice::Disk { node, outcome: DiskOutcome::SyncFails, at: 1 },
@@ -125,15 +117,10 @@ fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: 
 #[ignore = "slow"]
 fn our_specifications_hold_on_small_instances() {
     let folder = ours("model");
-    edit(
-        &folder,
-        "SmallRaft.tla",
-        "term[n] <= 1 /\\",
-        "term[n] <= 1 /\\ vote[n] # 2 /\\ role[n] # \"Down\" /\\",
-    );
+    let smaller = "term[n] <= 1 /\\ vote[n] # 2 /\\ role[n] # \"Down\" /\\";
+    edit(&folder, "SmallRaft.tla", "term[n] <= 1 /\\", smaller);
     for (module, states) in [("Counter", 125), ("TwoPhaseCommit", 288), ("SmallRaft", 3_277)] {
-        let output = folder.run(&format!("model check {module}.tla --json"));
-        assert!(output.status.success(), "{output:?}");
+        let output = folder.expect(&format!("model check {module}.tla --json"), 0);
         assert_eq!(json(&output)["states"], states, "{module}");
     }
 }
@@ -186,7 +173,7 @@ fn a_mapping_names_the_settings_that_it_does_not_cover() {
 fn our_mappings_to_other_peoples_specifications_parse() {
     let folder = ours("syntax");
     for module in ["Commit", "TwoPhaseWire", "EtcdMap", "RaftMap"] {
-        let source = fs::read_to_string(folder.path().join(format!("{module}.tla"))).unwrap();
+        let source = folder.read(format!("{module}.tla"));
         let parsed = misrule_tla::syntax::parse(&source, 0).map(drop);
         assert!(parsed.is_ok(), "{module}: {parsed:?}");
     }
@@ -195,7 +182,6 @@ fn our_mappings_to_other_peoples_specifications_parse() {
 #[test]
 fn a_replay_of_several_schedules_asks_only_the_specification() {
     let folder = ours("replay");
-    fs::create_dir(folder.path().join("bug")).unwrap();
     // The coordinator gets one vote of three. Only with the bug has it a decision to flush.
     for (bug, last) in [("commit-on-first-yes", "local 1 flush\n"), ("none", "")] {
         let schedule = format!(
@@ -204,7 +190,7 @@ fn a_replay_of_several_schedules_asks_only_the_specification() {
              request 1 begin\nlocal 1 flush\ndeliver 1->2 Prepare 1\nlocal 2 flush\n\
              deliver 2->1 VoteYes 1\n{last}"
         );
-        fs::write(folder.path().join(format!("bug/two-phase-commit-{bug}.schedule")), schedule).unwrap();
+        folder.write(format!("bug/two-phase-commit-{bug}.schedule"), schedule);
     }
     assert_eq!(accepted(&folder, "two-phase-commit", "TwoPhaseCommitMap"), (2, vec!["none".to_owned()]));
 }
@@ -227,16 +213,12 @@ fn nightly_recorded_failures_are_refused_without_the_targets_checkers() {
     ];
     for (target, module, all, missed) in cases {
         let (count, bugs) = accepted(&folder, target, module);
-        assert_eq!(
-            (count, bugs.iter().map(String::as_str).collect::<Vec<_>>()),
-            (all, missed.to_vec()),
-            "{module}"
-        );
+        assert!(count == all && bugs == missed, "{module}: {count}, {bugs:?}");
     }
     edit(&folder, "TwoPhase.tla", "/\\ tmPrepared = RM", "");
     let replay =
         "replay bug/two-phase-commit-commit-on-first-yes.schedule --spec Commit.tla --spec-only --json";
-    assert_eq!(json(&folder.run(replay))["verdict"], "pass");
+    assert_eq!(folder.json(replay)["verdict"], "pass");
 }
 
 #[test]
@@ -258,21 +240,16 @@ fn the_crate_raft_follows_etcdraft() {
     for flush in ["at-once", "later"] {
         survives_cut_steps(&folder, &misrule_raft::raft(), "RaftMap", &[("flush", flush)]);
     }
-    refuses(
-        &fuzz(&folder, "raft", "RaftMap", 5_000, &["--set=bug=vote-not-synced"]),
-        "state[m.from] = Leader",
-    );
-    is_an_error(
-        &fuzz(&folder, "raft", "RaftMap", 20_000, &["--set=membership=single"]),
-        "needs membership=off",
-    );
+    let with = |steps, setting| fuzz(&folder, "raft", "RaftMap", steps, &["--set", setting]);
+    refuses(&with(5_000, "bug=vote-not-synced"), "state[m.from] = Leader");
+    is_an_error(&with(20_000, "membership=single"), "needs membership=off");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_python_node_follows_its_specification() {
     let folder = ours("python");
-    fs::copy(folder.path().join("Counter.cfg"), folder.path().join("CounterMap.cfg")).unwrap();
+    fs::copy(folder.at("Counter.cfg"), folder.at("CounterMap.cfg")).unwrap();
     accepts(&folder, "g-counter", "CounterMap", 100, &["--faults=none", "--set=node=python3 counter.py"]);
     // A newer count overtakes an old one. The tutorial's session finds that by fuzzing.
     for (bug, module, verdict) in
@@ -283,8 +260,8 @@ fn a_python_node_follows_its_specification() {
              contract reorder,explicit-sync,capacity=1000,no-crash\nseed 1\n\n\
              request 2 add 1 client=1\nrequest 2 add 1 client=1\ndeliver 2->3 count 2\ndeliver 2->3 count 1\n"
         );
-        fs::write(folder.path().join("late.schedule"), schedule).unwrap();
-        let told = json(&folder.run(&format!("replay late.schedule --spec {module}.tla --json")));
+        folder.write("late.schedule", schedule);
+        let told = folder.json(&format!("replay late.schedule --spec {module}.tla --json"));
         assert_eq!(told["verdict"], verdict, "{told:#}");
         let is_explained = told["message"].as_str().is_some_and(|text| text.contains("count >= known[n][m]"));
         assert_eq!(is_explained, verdict == "fail", "{told:#}");
@@ -305,8 +282,8 @@ Next == \E n \in 1..2 : Tick(n)
 Agrees(s) == /\ count[s.node] = s.now.count
              /\ Len(s.sent) = Len(s.events)
 ====";
-    fs::write(folder.path().join("Ticks.tla"), module).unwrap();
-    fs::write(folder.path().join("Ticks.cfg"), "INIT Init NEXT Next").unwrap();
+    folder.write("Ticks.tla", module);
+    folder.write("Ticks.cfg", "INIT Init NEXT Next");
     let node = |how| format!("--set=node=python3 {ADAPTERS}/tests/shows.py {how}");
     accepts(&folder, "echo", "Ticks", 100, &["--set=nodes=2", "--faults=none", &node("timer")]);
 

@@ -3,9 +3,8 @@
 #![cfg(target_arch = "x86_64")]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, PROGRAM, entries, failure_path, json, text};
 use serde_json::Value;
-use std::fs;
 use std::process::Command;
 
 const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom");
@@ -23,18 +22,15 @@ fn fuzz(folder: &Folder, program: &str, arguments: &str) -> Value {
 
 /// misrule on a machine that restricts tracing.
 fn confined(folder: &Folder) -> Command {
-    let program = folder.path().join("confined");
-    let built = Command::new("gcc").arg(format!("{PROGRAMS}/confined.c")).arg("-o").arg(&program).status();
-    assert!(built.unwrap().success());
-    let mut command = Command::new(program);
-    command.arg(env!("CARGO_BIN_EXE_misrule")).current_dir(folder.path());
+    folder.compile(format!("{PROGRAMS}/confined.c"), "confined", "-O0");
+    let mut command = Command::new(folder.at("confined"));
+    command.arg(PROGRAM).current_dir(folder.path());
     command
 }
 
 /// The schedule of the first failure fails again and again, with one trace.
 fn assert_replays(folder: &Folder, told: &Value) {
-    let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
-    let file = failure.path().join("minimized.schedule");
+    let file = entries(folder.at("run/failures"))[0].join("minimized.schedule");
     let replay = || json(&folder.command("replay --json").arg(&file).output().unwrap());
     let [first, second] = [replay(), replay()];
     assert_eq!(first["fingerprint"], told["failures"][0]["fingerprint"], "{first:#}");
@@ -79,8 +75,8 @@ fn without_overlap_a_lost_request_times_out_and_final_reads_wait_their_turn() {
     let slow = "request 1 add 1 client=1\nrecover 1,2";
     for (steps, overlap, verdict) in [(lost, "off", "fail"), (slow, "off", "pass"), (slow, "on", "fail")] {
         let schedule = format!("{header}set overlap={overlap}\ncontract reorder\nseed 1\n\n{steps}\n");
-        fs::write(folder.path().join("one.schedule"), schedule).unwrap();
-        assert_eq!(json(&folder.run("replay one.schedule --json"))["verdict"], verdict, "{steps}");
+        folder.write("one.schedule", schedule);
+        assert_eq!(folder.json("replay one.schedule --json")["verdict"], verdict, "{steps}");
     }
 }
 
@@ -115,11 +111,8 @@ fn a_campaign_with_a_budget_is_the_same_with_any_number_of_workers_and_ends_mini
         let mut command = folder.command(&format!("fuzz {arguments} --workers {workers}"));
         let told = json(&command.args(["--set", &node("handlers-race.py")]).output().unwrap());
         assert_eq!(told["failures"][0]["minimal"], true, "{told:#}");
-        let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
-        let schedule = fs::read_to_string(failure.path().join("minimized.schedule")).unwrap();
-        let again = |command| {
-            folder.command(command).arg(failure.path().join("minimized.schedule")).output().unwrap()
-        };
+        let schedule = folder.read(failure_path(&told));
+        let again = |command| folder.command(command).arg(failure_path(&told)).output().unwrap();
         let hash = json(&again("replay --json"))["trace_hash"].clone();
         assert!(schedule.contains(hash.as_str().unwrap()), "{hash}: {schedule}");
         let report = text(&again("replay").stdout);
@@ -139,11 +132,7 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
     for second in ["0.05", "1"] {
         let arguments = "lin-kv --strategy rounds --executions 8 --steps-max 500";
         let told = fuzz(&Folder::new("failover"), &format!("failover.py none {second}"), arguments);
-        assert_eq!(
-            (&told["verdict"], &told["sometimes"][0]["name"]),
-            (&"pass".into(), &"failover".into()),
-            "{told:#}"
-        );
+        assert!(told["verdict"] == "pass" && told["sometimes"][0]["name"] == "failover", "{told:#}");
         assert!(told["sometimes"][0]["executions"].as_u64() > Some(4), "{told:#}");
         assert!(told["simulated"]["succeeded_after_fault"].as_u64() > Some(20), "{told:#}");
     }
@@ -162,8 +151,8 @@ fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for()
         lines.push(format!("request 1 echo {request} client=1"));
         lines.extend((1..=5).map(|count| format!("timer 1 wait\ndeliver 1->2 tick{request} {count}")));
     }
-    fs::write(folder.path().join("ticks.schedule"), lines.join("\n") + "\n").unwrap();
-    let told = json(&folder.run("minimize ticks.schedule --json"));
+    folder.write("ticks.schedule", lines.join("\n") + "\n");
+    let told = folder.json("minimize ticks.schedule --json");
     assert_eq!((&told["minimal"], &told["steps_minimized"]), (&true.into(), &50.into()), "{told:#}");
 }
 
@@ -215,9 +204,8 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
          request 1 generate client=1\n",
         node("habits.py connects")
     );
-    fs::write(folder.path().join("passes.schedule"), schedule).unwrap();
-    let replay = folder.run("replay passes.schedule");
-    assert!(replay.status.success() && text(&replay.stderr).contains("not exact"), "{replay:?}");
+    folder.write("passes.schedule", schedule);
+    folder.expect_err("replay passes.schedule", 0, "not exact");
 }
 
 #[test]
@@ -227,8 +215,8 @@ fn each_client_counts_its_requests() {
     let header =
         format!("misrule schedule 7\ntarget echo 0.2.0\nset {}\n", node("knows-requests-by-msg-id.py"));
     let steps = "contract reorder\nseed 1\n\nrequest 1 echo 1 client=1\nrequest 1 echo 2 client=2\n";
-    fs::write(folder.path().join("two.schedule"), header + steps).unwrap();
-    assert_eq!(json(&folder.run("replay two.schedule --json"))["verdict"], "fail");
+    folder.write("two.schedule", header + steps);
+    assert_eq!(folder.json("replay two.schedule --json")["verdict"], "fail");
 }
 
 #[test]
@@ -260,7 +248,7 @@ fn the_report_of_a_lost_update_has_both_writes() {
         format!("misrule schedule 7\ntarget g-counter 0.2.0\nset nodes=2\nset {}\n", node("lost-update.py"));
     let steps =
         "contract reorder\nseed 1\n\nrequest 1 add 3 client=1\nrequest 2 add 1 client=2\nrecover 1,2\n";
-    fs::write(folder.path().join("adds.schedule"), header + steps).unwrap();
+    folder.write("adds.schedule", header + steps);
     let report =
         text(&folder.run("replay adds.schedule").stdout).split_whitespace().collect::<Vec<_>>().join(" ");
     for words in ["add 3", "add 1", r#"write key="sum" value=3"#, r#"write key="sum" value=1"#, "add_ok"] {
@@ -278,10 +266,8 @@ fn a_check_names_the_call_whose_result_differs() {
         json(&command.arg(node(program)).output().unwrap())
     };
     let told = check("reads-the-machine.py");
-    assert!(
-        told["difference"]["hint"].as_str().unwrap().lines().next().unwrap().contains("read(uuid)"),
-        "{told:#}"
-    );
+    let hint = told["difference"]["hint"].as_str().unwrap();
+    assert!(hint.lines().next().unwrap().contains("read(uuid)"), "{told:#}");
     assert_eq!(check("../../../benches/process/repeat/unique.py")["verdict"], "pass");
 }
 

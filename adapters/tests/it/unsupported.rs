@@ -1,7 +1,5 @@
 //! What is no failure of a target ends every command with an error, and a step that hangs ends `check`.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
 use crate::common::{Folder, json, text};
 use misrule::Campaign;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -19,7 +17,7 @@ fn write(folder: &Folder, file: &str, expect: &str, steps: &[&str]) {
     let header =
         format!("target canary-fails {version}\nset {SETTING}\ncontract {contract}\nseed 1\n{expect}");
     let text = format!("misrule schedule 2\n{header}\ndeliver {}\n", steps.join("\ndeliver "));
-    std::fs::write(folder.path().join(file), text).unwrap();
+    folder.write(file, text);
 }
 
 #[test]
@@ -40,18 +38,17 @@ fn an_unsupported_call_ends_every_command_with_an_error() {
         "show a.schedule",
         "explore a.schedule",
     ] {
-        let output = folder.run(line);
-        assert_eq!(output.status.code(), Some(65), "{line}: {output:?}");
+        let output = folder.expect(line, 65);
         assert!(text(&output.stderr).ends_with(&format!("error: {TEXT}\n")), "{line}: {output:?}");
     }
     for run in ["alone", "pool", "audit"] {
-        let failures = std::fs::read_dir(folder.path().join(run).join("failures"));
+        let failures = std::fs::read_dir(folder.at(run).join("failures"));
         assert_eq!(failures.into_iter().flatten().count(), 0, "{run}");
     }
-    assert!(!folder.path().join("a.minimized.schedule").exists());
+    assert!(!folder.at("a.minimized.schedule").exists());
 
     let campaign = Campaign::new(misrule_canary::targets().remove(0)).set("misbehaves", "calls-unsupported");
-    let error = campaign.regressions(folder.path().join("saved")).try_run().err().unwrap();
+    let error = campaign.regressions(folder.at("saved")).try_run().err().unwrap();
     assert_eq!((error.code(), error.to_string().as_str()), (65, TEXT));
 }
 
@@ -59,8 +56,7 @@ fn an_unsupported_call_ends_every_command_with_an_error() {
 fn a_click_that_leads_to_an_unsupported_call_ends_explore() {
     let folder = Folder::new("unsupported-click");
     write(&folder, "a.schedule", "", &STEPS[..4]);
-    let mut command = folder.command("explore a.schedule");
-    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut child = folder.spawn("explore a.schedule", Stdio::piped(), Stdio::piped());
     let mut url = String::new();
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut url).unwrap();
     let (host, path) = url.trim().strip_prefix("http://").unwrap().split_once('/').unwrap();

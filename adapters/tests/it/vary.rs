@@ -1,28 +1,21 @@
 //! Settings as fuzz input, where processes and files matter.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
-use crate::common::{Folder, Server, json, text};
+use crate::common::{Folder, Server, entries, failure_path, text};
 use serde_json::json;
 use std::fs;
 
 const FUZZ: &str = "fuzz two-phase-commit --vary all,contract=default/fifo --strategy frontier \
     --steps-max 200 --seed 1 --json";
 
-fn read(folder: &Folder, path: &str) -> String {
-    fs::read_to_string(folder.path().join(path)).unwrap()
-}
-
 #[test]
 #[ignore = "slow"]
 fn workers_and_resuming_change_nothing() {
     let folder = Folder::new("vary-workers");
-    let alone = json(&folder.run(&format!("{FUZZ} --shards 2 --steps 60000 --workers 0")));
+    let alone = folder.json(&format!("{FUZZ} --shards 2 --steps 60000 --workers 0"));
     assert!(alone["varied"]["pairs"].as_u64() > Some(24), "{alone}");
     assert_eq!(alone["varied"]["pairs_all"], 32);
     folder.run(&format!("{FUZZ} --shards 2 --steps 20000 --workers 2 --out run"));
-    let resumed =
-        json(&folder.run("fuzz --resume run --vary all,contract=default/fifo --steps 60000 --json"));
+    let resumed = folder.json("fuzz --resume run --vary all,contract=default/fifo --steps 60000 --json");
     assert_eq!((&resumed["corpus_digest"], &resumed["varied"]), (&alone["corpus_digest"], &alone["varied"]));
 }
 
@@ -30,20 +23,18 @@ fn workers_and_resuming_change_nothing() {
 fn the_flags_that_began_a_campaign_resume_it() {
     let folder = Folder::new("vary-resume");
     let flags = "--set nodes=3 --vary all --vary contract=fifo/tcp --seed 1 --workers 1 --json";
-    let first = json(&folder.run(&format!("fuzz kv {flags} --executions 1 --out run")));
+    let first = folder.json(&format!("fuzz kv {flags} --executions 1 --out run"));
     assert!(first["contract"].as_str().unwrap().starts_with("fifo,"), "{first}");
-    let resumed = json(&folder.run(&format!("fuzz {flags} --executions 2 --resume run")));
+    let resumed = folder.json(&format!("fuzz {flags} --executions 2 --resume run"));
     assert_eq!(resumed["contract"], first["contract"], "{resumed}");
 }
 
 #[test]
 fn a_report_names_each_unusual_setting_of_its_schedule() {
     let folder = Folder::new("vary-shrunk");
-    let told = text(
-        &folder.run("fuzz kv --set bug=ack-before-sync --vary all --seed 1 --workers 0 --out run").stdout,
-    );
-    let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
-    let schedule = fs::read_to_string(failure.path().join("minimized.schedule")).unwrap();
+    let fuzz = "fuzz kv --set bug=ack-before-sync --vary all --seed 1 --workers 0 --out run";
+    let told = text(&folder.run(fuzz).stdout);
+    let schedule = folder.read(entries(folder.at("run/failures"))[0].join("minimized.schedule"));
     let stated = schedule.lines().filter_map(|line| line.strip_prefix("set "));
     let shrunk: Vec<&str> = stated.filter(|set| set.ends_with(|last: char| last.is_ascii_digit())).collect();
     assert!(shrunk.len() > 1 && shrunk.iter().all(|set| told.contains(&format!("{set} (was"))), "{told}");
@@ -53,11 +44,11 @@ fn a_report_names_each_unusual_setting_of_its_schedule() {
 fn a_failure_that_is_minimized_later_keeps_what_it_drew() {
     let folder = Folder::new("vary-minimized");
     let fuzz = "fuzz two-phase-commit --vary bug=none/commit-on-first-yes --seed 1 --workers 0 --no-minimize";
-    let told = json(&folder.run(&format!("{fuzz} --json")));
-    let path = told["failures"][0]["path"].as_str().unwrap();
-    let page = folder.path().join(path).with_file_name("failure.html");
+    let told = folder.json(&format!("{fuzz} --json"));
+    let path = failure_path(&told);
+    let page = folder.at(path).with_file_name("failure.html");
     let before = fs::read_to_string(&page).unwrap();
-    assert!(folder.run(&format!("minimize {path}")).status.success());
+    folder.expect(&format!("minimize {path}"), 0);
     let after = fs::read_to_string(&page).unwrap();
     assert_ne!(after, before);
     assert!(after.contains("drew bug=commit-on-first-yes"), "{after}");
@@ -70,33 +61,27 @@ fn a_pulled_failure_has_its_settings() {
     let server = Server::start(&folder);
     let url = server.url("varied");
     let fuzz = "fuzz two-phase-commit --vary bug=none/commit-on-first-yes --seed 1 --workers 1";
-    assert_eq!(folder.run(&format!("{fuzz} --join {url}")).status.code(), Some(1));
-    let pulled = json(&folder.run(&format!("pull {url} --json")));
+    folder.expect(&format!("{fuzz} --join {url}"), 1);
+    let pulled = folder.json(&format!("pull {url} --json"));
     assert_eq!(pulled["failures"][0]["settings_needed"], json!(["bug=commit-on-first-yes"]), "{pulled}");
 }
 
 #[test]
 fn a_corpus_keeps_the_settings_of_each_file() {
     let folder = Folder::new("vary-corpus");
-    let first = json(&folder.run(&format!("{FUZZ} --steps 4000 --workers 0 --corpus seeds")));
-    let minimized = json(&folder.run("corpus minimize seeds --workers 0 --json"));
+    let first = folder.json(&format!("{FUZZ} --steps 4000 --workers 0 --corpus seeds"));
+    let minimized = folder.json("corpus minimize seeds --workers 0 --json");
     assert!(
         minimized["after"]["schedules"].as_u64() < minimized["before"]["schedules"].as_u64(),
         "{minimized}"
     );
-    let coverage = json(&folder.run("corpus coverage seeds --workers 0 --json"));
-    assert_eq!(
-        (coverage["groups"].as_array().unwrap().len(), &coverage["lost"]),
-        (1, &json!(0)),
-        "{coverage}"
-    );
+    let coverage = folder.json("corpus coverage seeds --workers 0 --json");
+    assert!(coverage["groups"].as_array().unwrap().len() == 1 && coverage["lost"] == 0, "{coverage}");
     let cells = first["cells"].as_object().unwrap().values().map(|count| count.as_u64().unwrap());
     assert_eq!(coverage["points"], cells.sum::<u64>());
-    let second = json(&folder.run(&format!("{FUZZ} --steps 100 --workers 0 --corpus seeds")));
-    assert_eq!(
-        (&second["corpus"]["replayed"], &second["corpus"]["repaired"]),
-        (&minimized["after"]["schedules"], &json!(0))
-    );
+    let second = folder.json(&format!("{FUZZ} --steps 100 --workers 0 --corpus seeds"));
+    assert_eq!(second["corpus"]["replayed"], minimized["after"]["schedules"]);
+    assert_eq!(second["corpus"]["repaired"], 0);
 }
 
 #[test]
@@ -106,15 +91,15 @@ fn both_schedules_of_a_failure_replay_with_their_own_settings() {
     let fuzz = "fuzz two-phase-commit --set bug=duplicate-vote-counts-twice \
         --vary all,contract=fifo/reorder+dup --json";
     for flags in ["--seed 1", "--seed 2", "--seed 3 --no-explain"] {
-        let told = json(&folder.run(&format!("{fuzz} {flags} --workers 0")));
+        let told = folder.json(&format!("{fuzz} {flags} --workers 0"));
         let failure = &told["failures"][0];
         let path = failure["path"].as_str().unwrap();
         let is_explained = !flags.contains("--no-explain");
         assert_eq!(failure["settings_needed"].is_array(), is_explained, "{failure}");
-        assert_eq!(folder.path().join(path).with_file_name("failure.html").exists(), is_explained);
+        assert_eq!(folder.at(path).with_file_name("failure.html").exists(), is_explained);
         for file in [path.to_owned(), path.replace("minimized", "found")] {
-            let replay = json(&folder.run(&format!("replay {file} --json")));
-            assert_eq!(replay["fingerprint"], failure["fingerprint"], "{}", read(&folder, &file));
+            let replay = folder.json(&format!("replay {file} --json"));
+            assert_eq!(replay["fingerprint"], failure["fingerprint"], "{}", folder.read(&file));
         }
     }
 }
@@ -135,9 +120,7 @@ fn bad_lists_are_refused() {
         ("broadcast --vary node=a/b", "cannot vary"),
         (&format!("kv --vary clients={}", many.join("/")), "more than 16"),
     ] {
-        let output = folder.run(&format!("fuzz {flags} --steps 1"));
-        let said = text(&output.stderr);
-        assert!(output.status.code() == Some(64) && said.contains(why), "{flags}: {said}");
+        folder.expect_err(&format!("fuzz {flags} --steps 1"), 64, why);
     }
 }
 
@@ -167,11 +150,11 @@ fn a_schedule_that_names_no_model_keeps_its_verdict() {
         let fuzz = format!(
             "fuzz {target} --set bug={bug} --seed 1 --liveness never --workers 0 --no-explain --json"
         );
-        let told = json(&folder.run(&fuzz));
-        let path = told["failures"][0]["path"].as_str().unwrap();
-        assert_eq!(json(&folder.run(&format!("replay {path} --json")))["verdict"], "fail");
-        fs::write(folder.path().join("old.schedule"), read(&folder, path).replace(stated, "")).unwrap();
-        let replay = json(&folder.run("replay old.schedule --json"));
+        let told = folder.json(&fuzz);
+        let path = failure_path(&told);
+        assert_eq!(folder.json(&format!("replay {path} --json"))["verdict"], "fail");
+        folder.write("old.schedule", folder.read(path).replace(stated, ""));
+        let replay = folder.json("replay old.schedule --json");
         assert!(replay["steps"].is_u64() && replay["fingerprint"].is_null(), "{replay}");
     }
 }
@@ -179,10 +162,9 @@ fn a_schedule_that_names_no_model_keeps_its_verdict() {
 #[test]
 fn an_execution_that_kills_its_worker_keeps_its_settings() {
     let folder = Folder::new("vary-abort");
-    let told =
-        json(&folder.run("fuzz canary-passes --vary misbehaves=no/aborts --seed 1 --workers 1 --json"));
+    let told = folder.json("fuzz canary-passes --vary misbehaves=no/aborts --seed 1 --workers 1 --json");
     assert_eq!(told["failures"][0]["property"], "process-survives", "{told}");
-    assert!(read(&folder, told["failures"][0]["path"].as_str().unwrap()).contains("set misbehaves=aborts"));
+    assert!(folder.read(failure_path(&told)).contains("set misbehaves=aborts"));
 }
 
 #[test]
@@ -193,7 +175,7 @@ fn a_setting_that_only_turns_the_model_off_is_not_needed() {
         --workers 0";
     let mut has_drawn = false;
     for seed in 1..=4 {
-        let told = json(&folder.run(&format!("{fuzz} --seed {seed} --json")));
+        let told = folder.json(&format!("{fuzz} --seed {seed} --json"));
         has_drawn |= told["failures"][0]["settings_drawn"] == json!(["group-commit=off"]);
         assert_eq!(told["failures"][0]["settings_needed"], json!([]), "{told}");
     }

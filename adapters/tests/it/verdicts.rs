@@ -1,6 +1,6 @@
 //! The verdict of a schedule depends on the target, the contract and the checks, and on no other option.
 
-use crate::common::{Folder, json};
+use crate::common::Folder;
 use misrule_testing::{Drive, Driver, open};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Target, Violation, Watch};
 use serde_json::Value;
@@ -121,13 +121,12 @@ fn workers_change_no_verdict() {
                  --stop-after 0 --no-minimize --json",
                 target.name
             );
-            let alone = json(&folder.run(&format!("{line} --workers 0")));
-            let shared = json(&folder.run(&format!("{line} --workers {}", 1 + rng.below(3))));
+            let alone = folder.json(&format!("{line} --workers 0"));
+            let shared = folder.json(&format!("{line} --workers {}", 1 + rng.below(3)));
             assert_eq!(judged(&alone), judged(&shared), "{line}");
             // A worker has judged this schedule, from a snapshot and with lenses. A replay has none of them.
             for failure in shared["failures"].as_array().unwrap() {
-                let replayed =
-                    json(&folder.run(&format!("replay --json {}", failure["path"].as_str().unwrap())));
+                let replayed = folder.json(&format!("replay --json {}", failure["path"].as_str().unwrap()));
                 assert_eq!(replayed["fingerprint"], failure["fingerprint"], "{line}");
             }
             all += 1;
@@ -143,8 +142,7 @@ fn without_conformance_no_default_lens_runs_the_model() {
     for (conformance, runs_model) in [("always", true), ("off", false)] {
         let line =
             format!("fuzz two-phase-commit --seed 1 --steps 500 --workers 0 --conformance {conformance}");
-        let output = folder.run(&line);
-        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        let output = folder.expect(&line, 0);
         assert_eq!(String::from_utf8_lossy(&output.stdout).contains("@model"), runs_model, "{output:?}");
     }
 }

@@ -3,9 +3,10 @@
 #[cfg(unix)]
 use super::stand_in;
 use super::{TINY, lines, write};
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, signal, text};
+use rustix::process::Signal;
 use serde_json::Value;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 #[cfg(target_os = "linux")]
 #[test]
@@ -19,8 +20,7 @@ fn a_campaign_is_short_of_cpu_time_only_if_it_ends_by_itself() {
     let plan = "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"200ms\"\n[[bug]]\n\
         target = \"canary-passes\"";
     write(&folder, "cpu.toml", &format!("{plan}\n{}{}", arm("spins"), arm("ends")));
-    let output = folder.run("experiment cpu.toml --out r --workers 1");
-    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    folder.expect("experiment cpu.toml --out r --workers 1", 2);
     let rows = lines(&folder, "r/results.jsonl");
     assert_eq!(rows.len(), 4);
     for row in rows {
@@ -35,8 +35,7 @@ fn row_of(folder: &Folder, script: &str) -> Value {
     let plan = "question = '?'\nseed = 1\ncampaigns = 2\ncpu-budget = '50ms'\n[[arm]]\nguidance = 'random'\n\
         [[bug]]\ntarget = 'canary-passes'\nprogram = 'other'\nenv = { STEPS = 7, WORDS = 'a b' }";
     write(folder, "cpu.toml", plan);
-    let output = folder.run("experiment cpu.toml --out r --workers 1");
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    folder.expect("experiment cpu.toml --out r --workers 1", 0);
     lines(folder, "r/results.jsonl").remove(0)
 }
 
@@ -52,7 +51,7 @@ fn a_campaign_that_overruns_is_a_miss_that_cost_its_budget() {
         let row = row_of(&folder, script);
         assert_eq!((&row["end"], &row["overran"]), (&"censored".into(), &true.into()), "{row}");
         assert_eq!((&row["seconds"], &row["steps"]), (&0.05.into(), &9.into()), "{row}");
-        assert_eq!(json(&folder.run("report r --json"))["cells"][0]["overran"], 2);
+        assert_eq!(folder.json("report r --json")["cells"][0]["overran"], 2);
     }
 }
 
@@ -108,26 +107,18 @@ fn a_campaign_that_dies_is_lost() {
 fn an_interrupt_leaves_what_is_there() {
     let folder = Folder::new("stop");
     // The second target has no bug now.
-    let text = TINY.replace("set = { bug = \"commit-on-first-yes\" }\n", "");
-    write(&folder, "tiny.toml", &text.replace("20s", "60s"));
-    let mut child = folder
-        .command("experiment tiny.toml --out r")
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
+    let plan = TINY.replace("set = { bug = \"commit-on-first-yes\" }\n", "");
+    write(&folder, "tiny.toml", &plan.replace("20s", "60s"));
+    let mut child = folder.spawn("experiment tiny.toml --out r", Stdio::piped(), Stdio::null());
     // The first target's rows come within milliseconds.
-    while !std::fs::read_to_string(folder.path().join("r/results.jsonl"))
-        .is_ok_and(|text| text.contains('\n'))
-    {
+    while !std::fs::read_to_string(folder.at("r/results.jsonl")).is_ok_and(|text| text.contains('\n')) {
         assert!(child.try_wait().unwrap().is_none(), "it ended without a row");
         std::thread::yield_now();
     }
-    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
-    let code = child.wait().unwrap().code();
-    let mut out = String::new();
-    std::io::Read::read_to_string(&mut child.stdout.take().unwrap(), &mut out).unwrap();
-    assert_eq!(code, Some(130), "{out}");
+    signal(&child, Signal::INT);
+    let output = child.wait_with_output().unwrap();
+    let out = text(&output.stdout);
+    assert_eq!(output.status.code(), Some(130), "{out}");
     assert!(out.contains("interrupted; resume with\n  misrule experiment tiny.toml --out r\n"), "{out}");
     assert!(lines(&folder, "r/results.jsonl").iter().all(|row| row["end"] == "found"));
 }
@@ -143,8 +134,7 @@ fn a_budget_of_cpu_time_ends_a_campaign() {
          guidance = \"random\"\n"
     );
     write(&folder, "cpu.toml", &plan);
-    let output = folder.run("experiment cpu.toml --out r --workers 1");
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    folder.expect("experiment cpu.toml --out r --workers 1", 0);
     let rows = lines(&folder, "r/results.jsonl");
     assert_eq!((rows[0]["end"].as_str(), rows[0]["seconds"].as_f64()), (Some("censored"), Some(0.5)));
     assert_eq!((rows[1]["end"].as_str(), &rows[1]["seconds"]), (Some("found"), &rows[1]["cpu_seconds"]));

@@ -10,24 +10,14 @@ use serde_json::Value;
 fn other_failures_are_not_the_bug() {
     let folder = Folder::new("others");
     let text = TINY.replace("count-bounded", "panic").replace("budget = \"20s\"", "executions = 40");
-    write(
-        &folder,
-        "tiny.toml",
-        &text.replace(
-            "\n[[bug]]\ntarget = \"two-phase-commit\"\n\
-        set = { bug = \"commit-on-first-yes\" }\ntier = \"seconds\"\n",
-            "",
-        ),
-    );
-    assert_eq!(folder.run("experiment tiny.toml --out r").status.code(), Some(0));
+    let second = "\n[[bug]]\ntarget = \"two-phase-commit\"\nset = { bug = \"commit-on-first-yes\" }\n\
+        tier = \"seconds\"\n";
+    write(&folder, "tiny.toml", &text.replace(second, ""));
+    folder.expect("experiment tiny.toml --out r", 0);
     let rows = lines(&folder, "r/results.jsonl");
     assert_eq!(rows.len(), 6);
     for row in rows {
-        assert_eq!(
-            (&row["end"], &row["executions"], &row["others"]),
-            (&"censored".into(), &40.into(), &1.into()),
-            "{row}"
-        );
+        assert!(row["end"] == "censored" && row["executions"] == 40 && row["others"] == 1, "{row}");
     }
 }
 
@@ -47,8 +37,7 @@ fn a_failure_with_another_message_starts_the_campaign_again() {
              [[bug]]\ntarget = 'canary-passes'\nprogram = 'other'\nmessage = '^a.lost'"
         );
         write(&folder, "plan.toml", &plan);
-        let output = folder.run(&format!("experiment plan.toml --out {budget} --workers 1"));
-        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        folder.expect(&format!("experiment plan.toml --out {budget} --workers 1"), 0);
         lines(&folder, &format!("{budget}/results.jsonl")).remove(0)
     };
     let cost =
@@ -68,7 +57,7 @@ fn only_a_failure_with_the_message_is_a_find() {
         bug = [{ name = 'found', target = 'canary-fails', message = 'counts \\d+' },\n\
         { name = 'censored', target = 'canary-fails', message = 'loses' }]";
     write(&folder, "plan.toml", plan);
-    assert_eq!(folder.run("experiment plan.toml --out r").status.code(), Some(0));
+    folder.expect("experiment plan.toml --out r", 0);
     let rows = lines(&folder, "r/results.jsonl");
     assert_eq!(rows.len(), 4);
     assert!(rows.iter().all(|row| row["end"] == row["bug"]), "{rows:?}");

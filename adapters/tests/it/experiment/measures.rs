@@ -1,7 +1,7 @@
 //! What measures a campaign does not change it.
 
 use super::{lines, write};
-use crate::common::{Folder, json};
+use crate::common::{Folder, failure_path, json};
 
 #[test]
 #[ignore = "slow"]
@@ -14,8 +14,7 @@ fn each_campaign_is_measured_whatever_guides_it() {
     ];
     for (at, (search, measure)) in cases.into_iter().enumerate() {
         folder.run(&format!("fuzz two-phase-commit {search} --seed 1 --workers 0 --out {at}"));
-        let output = folder.run(&format!("lens {at} --measure {measure}"));
-        assert!(output.status.success(), "{search}: {output:?}");
+        let output = folder.expect(&format!("lens {at} --measure {measure}"), 0);
         let states = &json(&output)["states"][format!("{measure}@model")];
         assert!(states.as_object().unwrap().len() > 10, "{search}");
     }
@@ -26,7 +25,7 @@ fn each_campaign_is_measured_whatever_guides_it() {
 fn scenarios_and_open_bugs_time_the_arms_and_guide_none() {
     let folder = Folder::new("milestones");
     let target = "two-phase-commit --set bug=vote-before-sync";
-    let found = json(&folder.run(&format!("fuzz {target} --seed 1 --workers 0 --json --out found")));
+    let found = folder.json(&format!("fuzz {target} --seed 1 --workers 0 --json --out found"));
     let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nexecutions = 200\n\
          arm = [{ strategy = 'rounds' }, { strategy = 'frontier' }]\n\
          [[bug]]\ntarget = 'two-phase-commit'\nset.bug = 'vote-before-sync'\nmeasure = ['pairs']\n";
@@ -56,9 +55,9 @@ fn scenarios_and_open_bugs_time_the_arms_and_guide_none() {
 fn a_failure_is_an_open_bug_although_the_minimizer_has_shrunk_its_settings() {
     let folder = Folder::new("shrunk-open-bug");
     let target = "two-phase-commit --set bug=vote-before-sync --set managers=4";
-    let found = json(&folder.run(&format!("fuzz {target} --seed 1 --workers 0 --json --out found")));
-    folder.run(&format!("keep {} --name vote", found["failures"][0]["path"].as_str().unwrap()));
-    let read = |path: &str| std::fs::read_to_string(folder.path().join(path)).unwrap();
+    let found = folder.json(&format!("fuzz {target} --seed 1 --workers 0 --json --out found"));
+    folder.run(&format!("keep {} --name vote", failure_path(&found)));
+    let read = |path: &str| folder.read(path);
     assert!(read("corpus/two-phase-commit/vote.schedule").contains("\nset managers=2\n"));
     for (out, target, is_open) in
         [("open", target, true), ("fixed", "two-phase-commit --set managers=4", false)]
@@ -77,13 +76,12 @@ fn a_scenario_of_one_goal_matches_in_the_first_execution_that_reaches_it() {
     let fuzz = "fuzz two-phase-commit --strategy frontier --steps-max 40 --liveness never --seed 1";
     let reached = |executions: u64| {
         let line = format!("{fuzz} --executions {executions} --workers 0 --json --out {executions}");
-        let summary = json(&folder.run(&line));
+        let summary = folder.json(&line);
         let counted = summary["sometimes"].as_array().unwrap().iter().find(|it| it["name"] == goal);
         counted.unwrap()["executions"].as_u64().unwrap()
     };
     assert!(reached(400) > 0);
-    let reach =
-        json(&folder.run(&format!(r#"lens 400 --measure pairs --measure-scenarios {{"s":["{goal}"]}}"#)));
+    let reach = folder.json(&format!(r#"lens 400 --measure pairs --measure-scenarios {{"s":["{goal}"]}}"#));
     let first = reach["scenarios"]["s"]["executions"].as_u64().unwrap();
     assert_eq!([reached(first - 1), reached(first)], [0, 1]);
 }

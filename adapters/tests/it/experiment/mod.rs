@@ -10,7 +10,7 @@ mod plans;
 mod reports;
 mod runs;
 
-use crate::common::Folder;
+use crate::common::{Folder, PROGRAM};
 use serde_json::Value;
 
 const TINY: &str = "question = \"Which is sooner?\"\nseed = 7\ncampaigns = 3\nbudget = \"20s\"\n\n\
@@ -19,12 +19,11 @@ const TINY: &str = "question = \"Which is sooner?\"\nseed = 7\ncampaigns = 3\nbu
     [[arm]]\nguidance = \"random\"\n\n[[arm]]\nguidance = \"frontier\"\n";
 
 fn write(folder: &Folder, name: &str, text: &str) {
-    std::fs::write(folder.path().join(name), text).unwrap();
+    folder.write(name, text);
 }
 
 fn lines(folder: &Folder, name: &str) -> Vec<Value> {
-    let text = std::fs::read_to_string(folder.path().join(name)).unwrap();
-    text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    folder.read(name).lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
 /// Names of the cell and number of a campaign.
@@ -36,10 +35,6 @@ fn key(row: &Value) -> (String, String, u64) {
 /// Writes a program that understands everything, and runs `script` as soon as it has work to do.
 #[cfg(unix)]
 fn stand_in(folder: &Folder, name: &str, script: &str) {
-    use std::os::unix::fs::PermissionsExt;
-    let real = env!("CARGO_BIN_EXE_misrule");
-    let text =
-        format!("#!/bin/sh\ncase \"$*\" in *\"--executions 1 \"*) exec {real} \"$@\";; esac\n{script}\n");
-    write(folder, name, &text);
-    std::fs::set_permissions(folder.path().join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+    let probe = format!("case \"$*\" in *\"--executions 1 \"*) exec {PROGRAM} \"$@\";; esac");
+    folder.write_script(name, &format!("{probe}\n{script}"));
 }

@@ -3,7 +3,7 @@
 #[cfg(unix)]
 use super::stand_in;
 use super::{TINY, lines, write};
-use crate::common::{Folder, json, text};
+use crate::common::{Folder, ROOT, json, text};
 use serde_json::Value;
 
 #[test]
@@ -43,39 +43,27 @@ fn what_no_program_understands_is_refused_with_its_place() {
         ("seed = 7", "sed = 7", "tiny.toml:2:1: unknown key `sed` (did you mean `seed`?)"),
     ] {
         write(&folder, "tiny.toml", &TINY.replace(from, to));
-        let output = folder.run("experiment tiny.toml --dry-run");
-        let error = text(&output.stderr);
-        assert_eq!(output.status.code(), Some(65), "{error}");
-        assert!(error.contains(expected), "{error}");
+        folder.expect_err("experiment tiny.toml --dry-run", 65, expected);
     }
-    let nowhere = folder.run("experiment nowhere.toml");
-    assert_eq!(nowhere.status.code(), Some(65));
+    folder.expect("experiment nowhere.toml", 65);
     write(&folder, "tiny.toml", TINY);
-    assert_eq!(folder.run("experiment tiny.toml --workers 0").status.code(), Some(64));
-    assert_eq!(folder.run("experiment tiny.toml --tier beyond").status.code(), Some(64));
+    folder.expect("experiment tiny.toml --workers 0", 64);
+    folder.expect("experiment tiny.toml --tier beyond", 64);
 }
 
 #[test]
 fn a_bug_whose_program_is_not_built_is_left_out() {
     let folder = Folder::new("absent");
     write(&folder, "tiny.toml", &TINY.replace("tier = ", "program = \"nowhere\"\ntier = "));
-    let output = folder.run("experiment tiny.toml --out r --json");
-    assert_eq!((output.status.code(), json(&output)["cells"].as_array().unwrap().len()), (Some(0), 2));
-    let warned = text(&output.stderr);
-    assert!(
-        warned.contains("there is no program nowhere: the campaigns that need it are left out"),
-        "{warned}"
-    );
-    assert_eq!(folder.run("experiment tiny.toml --out r --tier seconds").status.code(), Some(64));
+    let warning = "there is no program nowhere: the campaigns that need it are left out";
+    let output = folder.expect_err("experiment tiny.toml --out r --json", 0, warning);
+    assert_eq!(json(&output)["cells"].as_array().unwrap().len(), 2);
+    folder.expect("experiment tiny.toml --out r --tier seconds", 64);
 }
 
 /// What a dry run of a file of this repository says.
 fn dry_run(file: &str) -> Value {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let folder = Folder::new("registered");
-    let output = folder.run(&format!("experiment {} --dry-run --json", root.join(file).display()));
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
-    json(&output)
+    json(&Folder::new("registered").expect(&format!("experiment {ROOT}/{file} --dry-run --json"), 0))
 }
 
 #[test]
@@ -129,13 +117,12 @@ fn a_bug_may_have_its_own_project_and_programs() {
     stand_in(&folder, "other", r#"echo '{"executions": 3, "steps": '$(release)'}'"#);
     for (missing, code, said) in [("there", 65, "there has no misrule.toml"), ("old", 64, "no directory old")]
     {
-        let refused = folder.run("experiment plan.toml --out r");
-        assert!(refused.status.code() == Some(code) && text(&refused.stderr).contains(said), "{refused:?}");
-        std::fs::create_dir(folder.path().join(missing)).unwrap();
+        folder.expect_err("experiment plan.toml --out r", code, said);
+        std::fs::create_dir(folder.at(missing)).unwrap();
         write(&folder, "there/misrule.toml", "[mine]\ntarget = 'canary-passes'");
     }
     stand_in(&folder, "old/release", "echo 7");
-    assert_eq!(folder.run("experiment plan.toml --out r").status.code(), Some(0));
+    folder.expect("experiment plan.toml --out r", 0);
     let row = lines(&folder, "r/results.jsonl").remove(0);
     assert_eq!((&row["target"], &row["steps"]), (&"canary-passes".into(), &7.into()), "{row}");
 }
@@ -145,6 +132,6 @@ fn a_bug_may_have_its_own_project_and_programs() {
 fn a_plan_is_named_after_its_campaign() {
     let folder = Folder::new("named");
     write(&folder, "misrule.toml", "['my/commit']\ntarget = 'two-phase-commit'");
-    let planned = json(&folder.run("experiment my/commit --lens predicates --dry-run --json"));
+    let planned = folder.json("experiment my/commit --lens predicates --dry-run --json");
     assert!(planned["out"].as_str().unwrap().starts_with("runs/experiment/my-commit-"), "{planned}");
 }

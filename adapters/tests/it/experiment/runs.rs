@@ -24,7 +24,7 @@ fn every_campaign_leaves_a_row() {
     // A row's command shows what the row has.
     let row = &rows[3];
     let command = row["command"].as_str().unwrap().strip_prefix("misrule ").unwrap();
-    let again = json(&folder.run(&format!("{command} --json --out again")));
+    let again = folder.json(&format!("{command} --json --out again"));
     assert_eq!(again["failures"][0]["steps_found"], row["steps"], "{row}");
 }
 
@@ -33,7 +33,7 @@ fn every_campaign_leaves_a_row() {
 #[cfg(target_os = "linux")]
 fn nightly_a_target_needs_no_file_and_its_plan_resumes() {
     let folder = Folder::new("granularities");
-    let told = json(&folder.run("experiment two-phase-commit --lens predicates --time 4s --json"));
+    let told = folder.json("experiment two-phase-commit --lens predicates --time 4s --json");
     let rows = lines(&folder, &format!("{}/results.jsonl", told["out"].as_str().unwrap()));
     assert_eq!(rows.len(), 30);
     for row in rows.iter().filter(|row| row["executions"] != 0) {
@@ -42,7 +42,7 @@ fn nightly_a_target_needs_no_file_and_its_plan_resumes() {
         assert_eq!(states["predicates@model"].is_object(), row["arm"] == "unguided");
     }
     assert!(told["granularity"]["next"].is_string() && told["granularity"]["recommended"].is_null());
-    let again = json(&folder.run(&format!("experiment {} --json", told["file"].as_str().unwrap())));
+    let again = folder.json(&format!("experiment {} --json", told["file"].as_str().unwrap()));
     assert_eq!(again["granularity"], told["granularity"]);
 }
 
@@ -62,15 +62,13 @@ fn what_has_a_row_is_not_run_again() {
     let folder = Folder::new("resume");
     write(&folder, "tiny.toml", TINY);
     let line = "experiment tiny.toml --out r --json";
-    assert_eq!(json(&folder.run(&format!("{line} --tier seconds")))["cells"].as_array().unwrap().len(), 2);
+    assert_eq!(folder.json(&format!("{line} --tier seconds"))["cells"].as_array().unwrap().len(), 2);
     let first = lines(&folder, "r/results.jsonl");
     assert_eq!(first.len(), 6);
     // As if it had been killed while it wrote.
-    let path = folder.path().join("r/results.jsonl");
-    let mut torn = std::fs::read_to_string(&path).unwrap();
-    torn.truncate(torn.len() - 5);
-    std::fs::write(&path, torn).unwrap();
-    assert_eq!(json(&folder.run(line))["campaigns_left"], 0);
+    let rows = folder.read("r/results.jsonl");
+    folder.write("r/results.jsonl", &rows[..rows.len() - 5]);
+    assert_eq!(folder.json(line)["campaigns_left"], 0);
     let all = lines(&folder, "r/results.jsonl");
     assert_eq!((all.len(), &all[..5]), (12, &first[..5]), "rows stay as they are");
     assert_eq!(all.iter().map(key).collect::<BTreeSet<_>>().len(), 12);
@@ -78,7 +76,7 @@ fn what_has_a_row_is_not_run_again() {
     let more = TINY.replace("campaigns = 3", "campaigns = 4")
         + "\n[[arm]]\nname = \"again\"\nguidance = \"random\"\n";
     write(&folder, "tiny.toml", &more);
-    let told = json(&folder.run(line));
+    let told = folder.json(line);
     let extended = lines(&folder, "r/results.jsonl");
     assert_eq!((extended.len(), &extended[..12]), (24, &all[..]));
     assert_ne!(told["registration"], all[0]["registration"]);
@@ -92,7 +90,7 @@ fn a_file_that_is_no_extension_is_refused() {
     let folder = Folder::new("refusal");
     write(&folder, "tiny.toml", TINY);
     let line = "experiment tiny.toml --out r --tier seconds";
-    assert_eq!(folder.run(line).status.code(), Some(0));
+    folder.expect(line, 0);
     for (from, to, expected) in [
         ("campaigns = 3", "campaigns = 2", "`campaigns` was 3 and is 2"),
         ("seed = 7", "seed = 8", "`seed` has changed"),
@@ -106,10 +104,8 @@ fn a_file_that_is_no_extension_is_refused() {
         ("\"frontier\"", "\"frontier\"\nprogram = \"other\"", "`program` was null and is \"other\""),
     ] {
         write(&folder, "tiny.toml", &TINY.replace(from, to));
-        let output = folder.run(line);
-        let error = text(&output.stderr);
-        assert_eq!(output.status.code(), Some(65), "{error}");
-        assert!(error.contains(expected) && error.contains("name another directory with --out"), "{error}");
+        let error = text(&folder.expect_err(line, 65, expected).stderr);
+        assert!(error.contains("name another directory with --out"), "{error}");
     }
     assert_eq!(lines(&folder, "r/results.jsonl").len(), 6);
 }
