@@ -55,8 +55,8 @@ fn damaged_digests_and_edited_steps_are_not_compared() {
     ];
     for edit in edits {
         let sandbox = grown();
-        for file in std::fs::read_dir(sandbox.0.join("seeds")).unwrap().flatten() {
-            std::fs::write(file.path(), edit(&std::fs::read_to_string(file.path()).unwrap())).unwrap();
+        for (name, text) in sandbox.files("seeds") {
+            sandbox.write(&format!("seeds/{name}"), &edit(&text));
         }
         let corpus = &night(&sandbox, SOUND, "--seed 2 --executions 1 --json").json()["corpus"];
         assert_eq!((&corpus["diff"]["compared"], &corpus["unused"]), (&json!(0), &json!([])), "{corpus}");

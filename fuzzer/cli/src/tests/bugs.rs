@@ -102,7 +102,7 @@ fn a_failure_that_no_rule_excuses_joins_a_bug_only_by_name() {
         sandbox.write(BUG, &sandbox.read(BUG).replace("needs = [", "needs = ['request none', "));
         let red = gate(&sandbox, &code, "--seed 2");
         let kept = sandbox.run_with(&code, &format!("keep {} {flag}", red.last("run")));
-        assert_eq!(red.code, 1, "{red:?}");
+        red.expect(1);
         assert_eq!(kept.out.contains("/lost.bug.toml now excuses"), !flag.is_empty(), "{kept:?}");
         assert_eq!(gate(&sandbox, &code, "--seed 2").code, 0);
     }
@@ -142,7 +142,7 @@ fn the_gate_is_green_with_an_open_bug_and_red_with_a_second_one() {
     );
     for seed in 2..=4 {
         let green = gate(&sandbox, &store::<LOSES_AT_RESTART>(), &format!("--seed {seed}"));
-        assert_eq!(green.code, 0, "{green:?}");
+        green.expect(0);
         for text in ["(known: lost)", "bug        lost: ongoing, found ", "; T-1\n", "\nminimizing "] {
             assert!(green.out.contains(text), "{text}: {green:?}");
         }
@@ -160,8 +160,7 @@ fn a_failure_without_a_need_is_new_even_if_nothing_is_minimized() {
     let both = store::<{ LOSES_AT_RESTART | LOSES_ON_SECOND_SYNC }>();
     for flags in ["--seed 2", "--seed 2 --no-minimize"] {
         assert_eq!(gate(&sandbox, &store::<LOSES_AT_RESTART>(), flags).code, 0);
-        let red = gate(&sandbox, &both, flags);
-        assert!(red.code == 1 && red.out.contains("not the bug lost: it fails without `crash`"), "{red:?}");
+        gate(&sandbox, &both, flags).expect_out(1, "not the bug lost: it fails without `crash`");
     }
 }
 
@@ -231,12 +230,11 @@ fn a_schedule_belongs_to_one_bug_and_to_none_if_it_no_longer_fails() {
 #[test]
 fn a_fix_makes_guards_even_if_it_has_made_their_steps_impossible() {
     let sandbox = with_open_bug(&store::<LOSES_ON_SYNC>());
-    let unfixed = sandbox.run_with(&store::<LOSES_ON_SYNC>(), "regress --fixed lost");
-    assert!(unfixed.code == 1 && unfixed.out.contains("lost: not fixed"), "{unfixed:?}");
+    sandbox.run_with(&store::<LOSES_ON_SYNC>(), "regress --fixed lost").expect_out(1, "lost: not fixed");
     let changed = gate(&sandbox, &store::<NEVER_PULLS>(), "--seed 2");
     assert!(changed.out.contains("regress --fixed lost"), "{changed:?}");
     let fixed = sandbox.run_with(&store::<NEVER_PULLS>(), "regress --fixed lost");
-    assert_eq!(fixed.code, 0, "{fixed:?}");
+    fixed.expect(0);
     for text in ["without 2 steps that cannot happen", "; 0 of 300 neighbors fail, and ", "lost: fixed\n"] {
         assert!(fixed.out.contains(text), "{text}: {fixed:?}");
     }
@@ -250,8 +248,7 @@ fn a_fix_makes_guards_even_if_it_has_made_their_steps_impossible() {
 fn what_a_neighbor_still_shows_becomes_another_bug() {
     let sandbox = with_open_bug(&store::<LOSES_ON_SYNC>());
     let half_fixed = store::<LOSES_ON_SECOND_SYNC>();
-    let ran = sandbox.run_with(&half_fixed, "regress --fixed lost");
-    assert!(ran.code == 1 && ran.out.contains("lost: fixed in part"), "{ran:?}");
+    sandbox.run_with(&half_fixed, "regress --fixed lost").expect_out(1, "lost: fixed in part");
     assert!(sandbox.read("corpus/store/lost-2.bug.toml").contains("link = \"T-1\""));
     let outcomes = &sandbox.run_with(&half_fixed, "regress --json").json()["outcomes"];
     assert_eq!(outcomes, &json!({ "fails-as-recorded": 1, "passes-as-recorded": 1 }));

@@ -47,7 +47,7 @@ fn what_only_two_clients_see_is_found_and_kept_as_a_history() {
     let exported = run(&sandbox, &format!("export {path} --as edn --out history.edn"));
     assert!(exported.err.contains("history FILE --spec register\n"), "{exported:?}");
     let checked = run(&sandbox, "history history.edn --spec register --ignore-nil-reads");
-    assert!(checked.code == 1 && checked.out.contains("process 1: read -> \"unset\""), "{checked:?}");
+    checked.expect_out(1, "process 1: read -> \"unset\"");
 
     let again = run(&sandbox, &format!("{line} --out again")).json();
     assert_eq!(again["corpus_digest"], object["corpus_digest"]);

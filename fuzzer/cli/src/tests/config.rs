@@ -21,9 +21,7 @@ seed = 5
 
 /// A directory with that `misrule.toml`.
 fn with(file: &str) -> Sandbox {
-    let sandbox = Sandbox::new();
-    sandbox.write("misrule.toml", file);
-    sandbox
+    Sandbox::with("misrule.toml", file)
 }
 
 /// A text in each encoding, and with each line ending.
@@ -69,7 +67,7 @@ fn the_command_line_replaces_single_settings_of_a_table() {
     let ran = sandbox.run("fuzz two");
     assert!(ran.code == 65 && ran.err.contains("misrule.toml:8:5") && ran.err.contains("`bound`"), "{ran:?}");
     let ran = with("[one]\ntarget = 'toy'\nset.bound = [7]\n").run("fuzz one");
-    assert!(ran.code == 65 && ran.err.contains("write a list as one string"), "{ran:?}");
+    ran.expect_err(65, "write a list as one string");
 }
 
 #[test]
@@ -93,7 +91,7 @@ fn each_value_is_printed_with_its_origin() {
         assert_eq!(object[name], json!({ "value": value, "from": from }), "{name}");
     }
     let ran = sandbox.run(line);
-    assert_eq!(ran.code, 0, "{ran:?}");
+    ran.expect(0);
     let lines: Vec<String> =
         ran.out.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
     assert_eq!((&*lines[0], &*lines[1]), ("[nightly]", "target = \"toy\" # misrule.toml:3"));
@@ -142,8 +140,7 @@ fn a_campaign_that_is_wrong_exits_with_65_and_a_position() {
     ] {
         let sandbox = with(&NIGHTLY.replacen(from, to, 1));
         let ran = sandbox.run("fuzz nightly");
-        assert_eq!(ran.code, 65, "{to}: {ran:?}");
-        assert!(ran.err.contains(&format!("error: misrule.toml:{says}")), "{to}: {}", ran.err);
+        ran.expect_err(65, &format!("error: misrule.toml:{says}"));
         assert!(ran.out.is_empty() && !ran.err.contains("try '--help'"), "{to}: {ran:?}");
     }
     let ran = with("[any]\ntime = \"1s\"").run_with(&[toy(), other("broken")], "fuzz any");
@@ -154,7 +151,7 @@ fn a_campaign_that_is_wrong_exits_with_65_and_a_position() {
 fn names_of_campaigns_and_targets_must_differ() {
     let ran = with("[toy]\ntime = \"1s\"").run("fuzz toy");
     let text = "misrule.toml:1:2: `toy` is also the name of a target; rename this campaign";
-    assert!(ran.code == 65 && ran.err.contains(text), "{ran:?}");
+    ran.expect_err(65, text);
 }
 
 #[test]
@@ -163,7 +160,7 @@ fn unknown_names_list_targets_and_campaigns() {
     let text =
         "unknown target or campaign `nihgtly` (did you mean `nightly`?); known: toy, nightly, on a seed";
     assert!(with("").run("fuzz nightly").err.contains("misrule.toml has no campaigns; unknown target"));
-    assert!(ran.code == 64 && ran.err.contains(text), "{ran:?}");
+    ran.expect_err(64, text);
 }
 
 #[test]
@@ -189,8 +186,7 @@ fn a_file_gives_the_same_options_however_it_was_saved() {
         ("1e3", "1.5M", "put the value in quotes"),
         ("quiet = true", "stop_after = 1", "`stop_after` is the same as `stop-after`"),
     ] {
-        let ran = with(&NIGHTLY.replacen(from, to, 1)).run(line);
-        assert!(ran.code == 65 && ran.err.contains(says), "{to}: {ran:?}");
+        with(&NIGHTLY.replacen(from, to, 1)).run(line).expect_err(65, says);
     }
 }
 
@@ -267,15 +263,11 @@ fn nightly_mutated_files_are_refused_with_a_position_or_printed_as_they_are_read
 
 #[test]
 fn list_shows_the_settings_and_the_contract_of_a_campaign() {
-    let sandbox = Sandbox::new();
-    sandbox.write("misrule.toml", "[mine]\ntarget = 'toy'\ncontract = 'capacity=7'\nset = { bound = 9 }\n");
+    let sandbox = with("[mine]\ntarget = 'toy'\ncontract = 'capacity=7'\nset = { bound = 9 }\n");
     for (name, is_campaign) in [("mine", true), ("toy", false)] {
         let ran = sandbox.run(&format!("list {name}"));
-        assert_eq!(
-            ["\n  bound=9 ", "capacity=7"].map(|it| ran.out.contains(it)),
-            [is_campaign; 2],
-            "{ran:?}"
-        );
+        let shown = ["\n  bound=9 ", "capacity=7"].map(|it| ran.out.contains(it));
+        assert_eq!(shown, [is_campaign; 2], "{ran:?}");
     }
     let mut listed = sandbox.run("list mine --json").json();
     let campaign = listed["targets"][0].as_object_mut().unwrap().remove("campaign").unwrap();

@@ -34,7 +34,7 @@ fn a_workload_that_has_drifted_is_no_pass() {
     let failing = workloads(&sandbox);
     sandbox.write("drifts.schedule", &format!("{failing}restart 1\nrestart 1\n"));
     let ran = sandbox.run("crash-states toy --schedule drifts.schedule --set safe=on");
-    assert!(ran.code == 2 && ran.err.contains("drift: `restart 1`"), "{ran:?}");
+    ran.expect_err(2, "drift: `restart 1`");
 }
 
 #[test]
@@ -52,9 +52,7 @@ fn a_workload_must_exist_belong_to_the_target_and_pass() {
         ("toy --schedule failing.schedule --crashes 9", 64, "--crashes"),
         ("toy", 64, "--schedule"),
     ] {
-        let ran = sandbox.run(&format!("crash-states {line}"));
-        assert_eq!(ran.code, code, "{line}: {ran:?}");
-        assert!(ran.err.contains(says), "{line}: {ran:?}");
+        sandbox.run(&format!("crash-states {line}")).expect_err(code, says);
     }
 }
 
@@ -86,8 +84,7 @@ fn an_audit_tells_shares_for_each_contract() {
         ("toy --contract posix-min", "name presets with --disks"),
         ("toy --contract block=0", "block=0"),
     ] {
-        let ran = sandbox.run(&format!("audit {line}"));
-        assert!(ran.code == 64 && ran.err.contains(says), "{line}: {ran:?}");
+        sandbox.run(&format!("audit {line}")).expect_err(64, says);
     }
 }
 
@@ -98,8 +95,7 @@ fn a_missing_liveness_phase_is_added_for_a_server_and_named_otherwise() {
                     contract reorder+loss\nseed 0\n\ndeliver 1->2 Low 1\ndrop 2->1 Low 1\n";
     sandbox.write("w.schedule", workload);
     let line = "crash-states --schedule w.schedule";
-    let ran = sandbox.run(line);
-    assert!(ran.code == 0 && ran.err.contains("end it with `recover 1,2`"), "{ran:?}");
+    sandbox.run(line).expect_err(0, "end it with `recover 1,2`");
     let ran = sandbox.run_with(&[like_a_server(toy())], line);
     assert!(ran.err.contains("recovers-after-heal"), "only the added phase sees the stall: {ran:?}");
     let sound = sandbox.run_with(&[like_a_server(toy())], &format!("{line} --set bug=none"));

@@ -45,8 +45,7 @@ fn unknown_names_exit_with_64_and_a_suggestion() {
         ("model check two-phase-commit --size 99", "has sizes 1 to 15"),
     ] {
         let ran = sandbox.run(line);
-        assert_eq!(ran.code, 64, "{line}: {ran:?}");
-        assert!(ran.err.contains(says), "{line}: {}", ran.err);
+        ran.expect_err(64, says);
         assert!(ran.out.is_empty(), "{line}: {}", ran.out);
     }
     assert!(!sandbox.0.join("runs").exists(), "nothing is made before the command line is understood");
@@ -63,12 +62,8 @@ fn errors_with_json_are_one_object() {
 fn target_may_be_left_out_only_where_there_is_one() {
     let sandbox = Sandbox::new();
     assert_eq!(sandbox.run("fuzz --executions 1 --set safe=on --quiet").code, 0);
-    let ran = sandbox.run_with(&[toy(), other("broken")], "fuzz");
-    assert_eq!(ran.code, 64);
-    assert!(ran.err.contains("There are: toy, broken"), "{}", ran.err);
-    let ran = sandbox.run_with(&[toy(), other("broken")], "fuzz broken");
-    assert_eq!(ran.code, 64);
-    assert!(ran.err.contains("cannot be opened"), "{}", ran.err);
+    sandbox.run_with(&[toy(), other("broken")], "fuzz").expect_err(64, "There are: toy, broken");
+    sandbox.run_with(&[toy(), other("broken")], "fuzz broken").expect_err(64, "cannot be opened");
 }
 
 const GOOD: &str = "misrule schedule 1\ntarget toy 1.0.0\ncontract fifo\nseed 1\n\ndeliver 1->2 Low 1\n";
@@ -94,16 +89,12 @@ fn bad_schedules_exit_with_65_and_a_position() {
     ] {
         sandbox.write("x.schedule", text);
         for command in ["replay", "show", "minimize"] {
-            let ran = sandbox.run(&format!("{command} x.schedule"));
-            assert_eq!(ran.code, 65, "{text}: {ran:?}");
-            assert!(ran.err.contains(says), "{text}: {}", ran.err);
+            sandbox.run(&format!("{command} x.schedule")).expect_err(65, says);
         }
     }
     std::fs::write(sandbox.0.join("x.schedule"), b"misrule \x81").unwrap();
     assert!(sandbox.run("replay x.schedule").err.contains("x.schedule:1:9: "));
-    let ran = sandbox.run("replay missing.schedule");
-    assert_eq!(ran.code, 65);
-    assert!(ran.err.contains("missing.schedule"), "{}", ran.err);
+    sandbox.run("replay missing.schedule").expect_err(65, "missing.schedule");
     sandbox.write("x.schedule", GOOD);
     assert_eq!(sandbox.run("replay x.schedule").code, 0);
     assert_eq!(sandbox.run("show x.schedule --why 99").code, 64);
@@ -111,8 +102,7 @@ fn bad_schedules_exit_with_65_and_a_position() {
 
 #[test]
 fn profiles_come_from_files_and_are_told() {
-    let sandbox = Sandbox::new();
-    sandbox.write("one.profile", "# calm\ndrop = 0\nduplicate = 400\n");
+    let sandbox = Sandbox::with("one.profile", "# calm\ndrop = 0\nduplicate = 400\n");
     sandbox.write("two.profile", "[a]\ncrash = 0\n[b]\ncut = 7\n");
     let run = |faults: &str| {
         let out = format!("out-{}", faults.replace(':', "-"));
@@ -126,8 +116,7 @@ fn profiles_come_from_files_and_are_told() {
         ("swarm", "faults      swarm\n"),
         ("drop=0,swizzle=90", "faults      drop=0,swizzle=90\n"),
     ] {
-        let ran = run(faults);
-        assert!(ran.code == 0 && ran.out.contains(shown), "{faults}: {ran:?}");
+        run(faults).expect_out(0, shown);
         let manifest = sandbox.read(&format!("out-{}/manifest.json", faults.replace(':', "-")));
         let profile = shown.split_whitespace().nth(1).unwrap();
         assert!(manifest.contains(&format!("\"faults\": \"{profile}\"")), "{manifest}");
@@ -141,44 +130,34 @@ fn profiles_come_from_files_and_are_told() {
         ("two.profile", 64, "which profile of two.profile? There are: a, b"),
         ("two.profile:aa", 64, "unknown fault profile `aa` (did you mean `a`?)"),
     ] {
-        let ran = run(faults);
-        assert!(ran.code == code && ran.err.contains(says), "{faults}: {ran:?}");
+        run(faults).expect_err(code, says);
     }
 }
 
 #[test]
 fn a_bad_corpus_ends_fuzzing_before_it_begins() {
-    let sandbox = Sandbox::new();
-    sandbox.write("corpus/toy/b.schedule", &GOOD.replace("deliver", "dleiver"));
+    let sandbox = Sandbox::with("corpus/toy/b.schedule", &GOOD.replace("deliver", "dleiver"));
     sandbox.write("corpus/toy/a.schedule", GOOD);
     sandbox.write("corpus/toy/README", "not a schedule");
-    let ran = sandbox.run("fuzz toy");
-    assert_eq!(ran.code, 65);
-    assert!(ran.err.contains("corpus/toy/b.schedule:6:1: "), "{}", ran.err);
+    sandbox.run("fuzz toy").expect_err(65, "corpus/toy/b.schedule:6:1: ");
     assert!(!sandbox.0.join("runs").exists());
     sandbox.write("corpus/other/a.schedule", GOOD);
     let ran = sandbox.run_with(&[toy(), crate::toy::named("other")], "fuzz other");
-    assert_eq!(ran.code, 65);
-    assert!(ran.err.contains("corpus/other/a.schedule:2:8: a schedule of target `toy`"), "{}", ran.err);
+    ran.expect_err(65, "corpus/other/a.schedule:2:8: a schedule of target `toy`");
 }
 
 #[test]
 fn an_output_folder_must_be_new_and_writable() {
-    let sandbox = Sandbox::new();
-    sandbox.write("out/x", "");
-    let ran = sandbox.run("fuzz toy --out out");
-    assert_eq!(ran.code, 64);
-    assert!(ran.err.contains("output folder out: it exists"), "{}", ran.err);
+    let sandbox = Sandbox::with("out/x", "");
+    sandbox.run("fuzz toy --out out").expect_err(64, "output folder out: it exists");
     let ran = sandbox.run("fuzz toy --out out/x/y");
-    assert_eq!(ran.code, 64);
-    assert!(ran.err.contains("output folder out/x/y: "), "{}", ran.err);
+    ran.expect_err(64, "output folder out/x/y: ");
     assert!(ran.out.is_empty());
 }
 
 #[test]
 fn an_unwritable_junit_file_is_refused_before_the_work() {
-    let sandbox = Sandbox::new();
-    sandbox.write("corpus/README.md", "");
+    let sandbox = Sandbox::with("corpus/README.md", "");
     for command in ["fuzz toy", "regress"] {
         for file in ["corpus", "corpus/README.md/new/junit.xml"] {
             let ran = sandbox.run(&format!("{command} --junit {file}"));
@@ -194,15 +173,15 @@ fn an_unwritable_junit_file_is_refused_before_the_work() {
 fn help_and_version_are_no_errors() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run("--version");
-    assert_eq!(ran.code, 0);
+    ran.expect(0);
     assert!(ran.out.contains(&crate::build::commit()) && ran.out.contains("libafl 0.16.1"), "{}", ran.out);
     let ran = sandbox.run("--help");
-    assert!(ran.code == 0 && ran.out.contains("130  interrupted"), "{}", ran.out);
+    ran.expect_out(0, "130  interrupted");
     let commands =
         "list fuzz replay minimize show check crash-states audit model history experiment report lens";
     for command in commands.split(' ') {
         let ran = sandbox.run(&format!("{command} --help"));
-        assert!(ran.code == 0 && ran.out.contains("Examples:"), "{command}: {}", ran.out);
+        ran.expect_out(0, "Examples:");
         assert!(!ran.out.contains("--fresh"));
     }
 }

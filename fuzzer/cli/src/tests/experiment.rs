@@ -36,8 +36,7 @@ fn a_plan_in_the_spelling_of_an_earlier_release_is_the_same_plan() {
 
 #[test]
 fn bad_input_is_one_error_and_an_edited_plan_stays() {
-    let sandbox = Sandbox::new();
-    sandbox.write("r/experiment.toml", "# mine");
+    let sandbox = Sandbox::with("r/experiment.toml", "# mine");
     for (line, code, text) in [
         ("tyo", 65, "unknown target"),
         ("--time 1s", 64, "3 arms need at least 2s"),

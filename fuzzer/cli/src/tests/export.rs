@@ -18,15 +18,12 @@ fn each_format_is_written_to_a_new_file_or_printed() {
         ("test", "    misrule::assert_passes(toy::target(), schedule);\n"),
     ] {
         let printed = sandbox.run(&format!("export {path} --as {format}"));
-        assert!(printed.code == 0 && printed.out.contains(part), "{format}: {printed:?}");
+        printed.expect_out(0, part);
         let ran = sandbox.run(&format!("export {path} --as {format} --out {format}.txt"));
         assert_eq!((ran.code, ran.last("verdict")), (0, "fail"), "{ran:?}");
         assert_eq!(sandbox.read(&format!("{format}.txt")), printed.out);
-        assert_eq!(
-            sandbox.run(&format!("export {path} --as {format} --out {format}.txt")).code,
-            64,
-            "never overwrites"
-        );
+        let again = sandbox.run(&format!("export {path} --as {format} --out {format}.txt"));
+        assert_eq!(again.code, 64, "never overwrites");
     }
     for wrong in ["--as text --function a::b", "--as test --function a::b();c", "--as png", ""] {
         assert_eq!(sandbox.run(&format!("export {path} {wrong}")).code, 64, "{wrong}");
@@ -76,8 +73,7 @@ fn compare_shows_where_two_traces_part() {
     assert_eq!(sandbox.run(&format!("compare {path} bad.jsonl")).code, 65);
     assert_eq!(sandbox.run(&format!("compare {recorded} --set safe=on")).code, 64);
 
-    let ran = sandbox.run(&format!("compare {path} --set bug=silent"));
-    assert_eq!(ran.code, 0, "{ran:?}");
+    sandbox.run(&format!("compare {path} --set bug=silent")).expect(0);
     assert_eq!(sandbox.run(&format!("compare {path}")).code, 64, "nothing to compare with");
     assert_eq!(sandbox.run(&format!("compare {path} --set bug=unheard-of")).code, 64);
 }

@@ -85,20 +85,14 @@ fn with_kept(flaw: Flaw, contract: &str) -> Sandbox {
     sandbox
 }
 
-fn bug_files(sandbox: &Sandbox) -> usize {
-    let files = std::fs::read_dir(sandbox.0.join("corpus/log")).unwrap();
-    files.filter(|file| file.as_ref().unwrap().path().extension().unwrap() == "toml").count()
-}
-
 #[test]
 fn a_bug_of_a_harsh_disk_does_not_excuse_one_of_a_mild_disk() {
     let gate = format!("{FUZZ} --contract fsyncgate --allow-known --seed 2");
     for open in [Flaw::Retries, Flaw::Ignores] {
-        let same = with_kept(open, "fsyncgate").run_with(&log(open), &gate);
-        assert_eq!(same.code, 0, "{same:?}");
+        with_kept(open, "fsyncgate").run_with(&log(open), &gate).expect(0);
     }
     let changed = with_kept(Flaw::Retries, "fsyncgate").run_with(&log(Flaw::Ignores), &gate);
-    assert!(changed.code == 1 && changed.out.contains("sync-fail=drops`"), "{changed:?}");
+    changed.expect_out(1, "sync-fail=drops`");
 }
 
 #[test]
@@ -107,7 +101,8 @@ fn two_panics_with_the_same_needs_are_two_bugs() {
     let code = log(Flaw::PanicsElsewhere);
     let found = sandbox.run_with(&code, &format!("{FUZZ} --contract fsync-keeps --seed 1"));
     let kept = sandbox.run_with(&code, &format!("keep {}", found.last("run")));
-    assert_eq!(bug_files(&sandbox), 2, "{kept:?}");
+    let bugs = sandbox.files("corpus/log").into_keys().filter(|name| name.contains(".bug."));
+    assert_eq!(bugs.count(), 2, "{kept:?}");
 }
 
 #[test]
@@ -119,9 +114,8 @@ fn a_repair_never_takes_another_panic_in_the_same_file_and_step_for_the_recorded
     };
     assert!(is_refused());
     // With the user's own comment, only the bug's rule has the message.
-    for file in std::fs::read_dir(sandbox.0.join("corpus/log")).unwrap() {
-        let path = file.unwrap().path().display().to_string();
-        sandbox.write(&path, &sandbox.read(&path).replace("# panicked at", "# why"));
+    for (name, text) in sandbox.files("corpus/log") {
+        sandbox.write(&format!("corpus/log/{name}"), &text.replace("# panicked at", "# why"));
     }
     assert!(is_refused());
 }

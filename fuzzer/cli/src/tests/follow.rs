@@ -119,8 +119,7 @@ fn a_test_follows_a_counterexample_with_the_builder() {
 #[test]
 fn code_that_does_not_is_inconclusive_at_the_first_action_that_it_lacks() {
     let ran = follow(&checked(), "found.txt --set bound=1");
-    assert_eq!(ran.code, 2, "{ran:?}");
-    assert!(ran.out.contains("follow      found.txt: 8 steps to a violation of below-eight"), "{ran:?}");
+    ran.expect_out(2, "follow      found.txt: 8 steps to a violation of below-eight");
     assert!(ran.out.contains("never seen stage 7: Hear(7) (step 7)"), "{ran:?}");
 }
 
@@ -175,8 +174,7 @@ fn what_cannot_be_followed_is_refused() {
         ("found.txt --view action,count", 64, "only actions"),
         ("found.txt --goal any", 64, "--goal"),
     ] {
-        let ran = follow(&sandbox, flags);
-        assert!(ran.code == code && ran.err.contains(message), "{flags}: {ran:?}");
+        follow(&sandbox, flags).expect_err(code, message);
     }
     assert!(sandbox.run("fuzz --follow found.txt").err.contains("no Rust model follows `toy`"));
 }

@@ -6,8 +6,7 @@ use super::Sandbox;
 fn a_failure_is_shown_saved_and_replayable() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run("fuzz toy --seed 2 --out r");
-    assert_eq!(ran.code, 1, "{ran:?}");
-    assert!(ran.out.contains("seed        2\n"), "{}", ran.out);
+    ran.expect_out(1, "seed        2\n");
     assert!(ran.out.contains("FAILED  count-bounded: a node counts 5, more than 4"), "{}", ran.out);
     assert!(ran.out.contains("fails 3 of 3 times"), "{}", ran.out);
     assert!(ran.out.contains("no budget was given: runs until a failure or Ctrl-C"), "{}", ran.out);
@@ -88,7 +87,7 @@ fn the_digest_depends_on_the_seed_only() {
     let digest = |line: &str| {
         let ran =
             sandbox.run(&format!("fuzz toy --set safe=on --executions 300 --steps-max 300 --json {line}"));
-        assert_eq!(ran.code, 0, "{ran:?}");
+        ran.expect(0);
         ran.json()["corpus_digest"].as_str().unwrap().to_owned()
     };
     let first = digest("--seed 7 --out a");

@@ -7,8 +7,7 @@ use std::fs;
 fn completions_and_man_pages_know_the_commands() {
     let sandbox = Sandbox::new();
     for what in ["bash", "elvish", "fish", "powershell", "zsh"] {
-        let ran = sandbox.run(&format!("generate {what} made/{what}"));
-        assert_eq!(ran.code, 0, "{ran:?}");
+        sandbox.run(&format!("generate {what} made/{what}")).expect(0);
         let file = fs::read_dir(sandbox.0.join("made").join(what)).unwrap().next().unwrap().unwrap();
         let text = fs::read_to_string(file.path()).unwrap();
         assert!(text.contains("crash-states") && text.contains("strategy"), "{what}: {text}");
@@ -19,6 +18,5 @@ fn completions_and_man_pages_know_the_commands() {
     let page = pages.iter().find(|page| page.to_string_lossy().contains("fuzz")).expect("a page for fuzz");
     assert!(fs::read_to_string(page).unwrap().contains("strategy"));
     sandbox.write("file", "");
-    let ran = sandbox.run("generate man file/man1");
-    assert!(ran.code == 74 && ran.err.contains("cannot write to file/man1: "), "{ran:?}");
+    sandbox.run("generate man file/man1").expect_err(74, "cannot write to file/man1: ");
 }

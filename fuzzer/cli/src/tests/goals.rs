@@ -113,15 +113,13 @@ fn the_report_lists_the_goals_of_its_target_that_were_never_reached() {
     let (sandbox, targets) = (Sandbox::new(), [diary(), toy()]);
     for strategy in ["random", "mixed"] {
         let line = format!("fuzz diary --strategy {strategy} --seed 1 --executions 50 --faults heavy");
-        let ran = sandbox.run_with(&targets, &line);
-        assert!(ran.code == 0 && ran.out.contains("\nunreached  impossible\n"), "{ran:?}");
+        sandbox.run_with(&targets, &line).expect_out(0, "\nunreached  impossible\n");
         let object = sandbox.run_with(&targets, &format!("{line} --json")).json();
         assert_eq!(object["unreached"], json!(["impossible"]));
         assert_eq!(object["sometimes"][1], json!({ "name": "impossible", "executions": 0 }));
     }
-    let object = sandbox
-        .run_with(&targets, "fuzz toy --seed 1 --executions 5 --set safe=on --steps-max 9 --json")
-        .json();
+    let line = "fuzz toy --seed 1 --executions 5 --set safe=on --steps-max 9 --json";
+    let object = sandbox.run_with(&targets, line).json();
     assert_eq!((&object["unreached"], &object["sometimes"]), (&json!([]), &json!([])));
     assert_eq!(targets.map(|target| has_goals(&target, &[])), [true, false]);
 }
@@ -131,10 +129,8 @@ fn a_false_invariant_is_minimized_replayed_and_named_by_until() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run_with(&[diary()], "fuzz --set limit=5 --seed 1 --until few-records --json");
     let failure = &ran.json()["failures"][0];
-    assert_eq!(
-        (ran.code, &failure["property"], &failure["steps_minimized"]),
-        (1, &json!("few-records"), &json!(3))
-    );
+    ran.expect(1);
+    assert!(failure["property"] == "few-records" && failure["steps_minimized"] == 3, "{failure}");
     assert!(failure["message"].as_str().unwrap().starts_with("`few records` is false at "));
     let replayed = sandbox.run_with(&[diary()], &format!("replay {}", failure["path"].as_str().unwrap()));
     assert_eq!((replayed.code, replayed.last("verdict")), (1, "fail"));
@@ -144,14 +140,13 @@ fn a_false_invariant_is_minimized_replayed_and_named_by_until() {
 #[test]
 fn a_goal_gets_a_minimized_schedule_whose_replay_reaches_it() {
     let sandbox = Sandbox::new();
-    sandbox
-        .write("misrule.toml", &format!("[restart]\ntarget = \"diary\"\ngoal = \"{RESTART}\"\nseed = 1\n"));
+    let campaign = format!("[restart]\ntarget = 'diary'\ngoal = '{RESTART}'\nseed = 1\n");
+    sandbox.write("misrule.toml", &campaign);
     let ran = sandbox.run_with(&[diary()], "fuzz restart --out r --json");
     let (object, path) = (ran.json(), "r/goal.schedule");
     assert_eq!((ran.code, &object["goal"]["path"], &object["goal"]["steps"]), (0, &json!(path), &json!(4)));
     assert!(object["cells"]["goals"].as_u64() > Some(0), "{object}");
-    let replayed = sandbox.run_with(&[diary()], &format!("replay {path}"));
-    assert!(replayed.code == 0 && replayed.out.contains(&format!("read-back, {RESTART}\n")), "{replayed:?}");
+    sandbox.run_with(&[diary()], &format!("replay {path}")).expect_out(0, &format!("read-back, {RESTART}\n"));
     let log = sandbox.run_with(&[diary()], &format!("replay {path} --log")).out;
     assert!(log.contains(&format!("reached the goal `{RESTART}`")), "{log}");
 }
@@ -160,11 +155,11 @@ fn a_goal_gets_a_minimized_schedule_whose_replay_reaches_it() {
 fn a_goal_that_is_not_reached_is_no_pass_and_an_unknown_one_an_error() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run_with(&[diary()], "fuzz --goal impossible --executions 9");
-    assert!(ran.code == 2 && ran.out.contains("impossible was not reached"), "{ran:?}");
+    ran.expect_out(2, "impossible was not reached");
     let listed = &sandbox.run_with(&[diary()], "list diary --json").json()["targets"][0];
     assert!(listed["goals"][1] == "impossible" && listed["properties"].to_string().contains("few-records"));
     let ran = sandbox.run_with(&[diary()], "fuzz --goal writen");
-    assert!(ran.code == crate::exit::USAGE && ran.err.contains("did you mean `written`?"), "{ran:?}");
+    ran.expect_err(crate::exit::USAGE, "did you mean `written`?");
 }
 
 #[test]

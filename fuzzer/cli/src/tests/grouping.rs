@@ -130,10 +130,7 @@ fn allow_known_excuses_only_known_failures() {
         ("--executions 3000 --allow-known", (1, "fail", "2", "1")),
     ] {
         let ran = run(&format!("fuzz --strategy random --faults none --seed 2 {flags}"));
-        assert_eq!(
-            (ran.code, ran.last("verdict"), ran.last("failures"), ran.last("new")),
-            expected,
-            "{ran:?}"
-        );
+        let told = (ran.code, ran.last("verdict"), ran.last("failures"), ran.last("new"));
+        assert_eq!(told, expected, "{ran:?}");
     }
 }

@@ -118,8 +118,7 @@ fn the_fields_of_json_are_on_their_page_and_not_in_the_help() {
 
 #[test]
 fn a_wrong_flag_of_fuzz_points_to_the_help() {
-    let ran = Sandbox::new().run("fuzz --nobody");
-    assert!(ran.code == 64 && ran.err.contains("try '--help'"), "{ran:?}");
+    Sandbox::new().run("fuzz --nobody").expect_err(64, "try '--help'");
     assert!(help("fuzz --version").contains(&crate::build::commit()));
 }
 

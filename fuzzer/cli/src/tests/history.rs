@@ -13,8 +13,7 @@ const STALE: &str = r#"{"process":0,"type":"invoke","f":"write","value":1}
 
 #[test]
 fn a_stale_read_is_not_linearizable_but_sequential() {
-    let sandbox = Sandbox::new();
-    sandbox.write("stale.jsonl", STALE);
+    let sandbox = Sandbox::with("stale.jsonl", STALE);
     let ran = sandbox.run("history stale.jsonl --spec register");
     assert_eq!((ran.code, ran.last("verdict"), ran.last("operations")), (1, "fail", "3"), "{ran:?}");
     assert!(ran.out.starts_with("2 of 3 operations can be explained:\n"), "{}", ran.out);
@@ -40,8 +39,7 @@ fn a_history_gives_the_same_verdict_however_it_was_saved() {
 
 #[test]
 fn json_is_one_object() {
-    let sandbox = Sandbox::new();
-    sandbox.write("stale.jsonl", STALE);
+    let sandbox = Sandbox::with("stale.jsonl", STALE);
     let value = sandbox.run("history stale.jsonl --spec register --json").json();
     let keys: Vec<&String> = value.as_object().unwrap().keys().collect();
     let expected = ["explanation", "file", "operations", "partitions", "seconds", "spec", "steps", "verdict"];
@@ -55,8 +53,7 @@ fn json_is_one_object() {
 
 #[test]
 fn what_is_not_decided_in_the_budget_is_unknown() {
-    let sandbox = Sandbox::new();
-    sandbox.write("stale.jsonl", STALE);
+    let sandbox = Sandbox::with("stale.jsonl", STALE);
     let ran = sandbox.run("history stale.jsonl --spec register --steps 1");
     assert_eq!((ran.code, ran.last("verdict")), (2, "unknown"), "{ran:?}");
 }
@@ -94,16 +91,12 @@ fn bad_histories_exit_with_65_and_a_position() {
         (&ask.replace("write", "wrote"), "x.jsonl:1:34: expected read, write, found `wrote`"),
     ] {
         sandbox.write("x.jsonl", text);
-        let ran = sandbox.run("history x.jsonl --spec register");
-        assert_eq!(ran.code, 65, "{text}: {ran:?}");
-        assert!(ran.err.contains(says), "{text}: {}", ran.err);
+        sandbox.run("history x.jsonl --spec register").expect_err(65, says);
     }
     std::fs::write(sandbox.0.join("x.jsonl"), b"\n{\"\x81").unwrap();
     assert!(sandbox.run("history x.jsonl --spec kv").err.contains("x.jsonl:2:3: expected UTF-8"));
-    let ran = sandbox.run("history missing.jsonl --spec kv");
-    assert!(ran.code == 65 && ran.err.contains("missing.jsonl"), "{ran:?}");
-    let ran = sandbox.run("history x.jsonl --spec regster");
-    assert!(ran.code == 64 && ran.err.contains("(did you mean `register`?)"), "{ran:?}");
+    sandbox.run("history missing.jsonl --spec kv").expect_err(65, "missing.jsonl");
+    sandbox.run("history x.jsonl --spec regster").expect_err(64, "(did you mean `register`?)");
 }
 
 #[test]

@@ -4,8 +4,7 @@ use super::{Ran, Sandbox};
 use std::path::Path;
 
 pub(super) fn check(text: &str, flags: &str) -> Ran {
-    let sandbox = Sandbox::new();
-    sandbox.write("history", text);
+    let sandbox = Sandbox::with("history", text);
     sandbox.run(&format!("history history --spec {flags}"))
 }
 
@@ -83,8 +82,7 @@ fn a_lost_write_is_a_read_of_null() {
     let read = r#"{"process": 0, "type": "invoke", "f": "read", "value": null}
 {"process": 0, "type": "ok", "f": "read", "value": null}"#;
     let text = format!("{WRITE}{read}");
-    let ran = check(&text, "register");
-    assert!(ran.code == 1 && ran.out.contains("> line 3-4         process 0: read -> null\n"), "{ran:?}");
+    check(&text, "register").expect_out(1, "> line 3-4         process 0: read -> null\n");
     expect(&text, "register --format json", 1, "add --ignore-nil-reads");
     let seen = read.replace(r#""ok", "f": "read", "value": null"#, r#""ok", "f": "read", "value": 7"#);
     expect(&format!("{text}\n{seen}"), "register --ignore-nil-reads", 0, "");
@@ -95,8 +93,7 @@ fn a_lost_write_is_a_read_of_null() {
 #[test]
 fn a_lock_has_one_holder() {
     let twice = "0 :invoke :acquire nil\n0 :ok :acquire nil\n1 :invoke :acquire nil\n1 :ok :acquire nil\n";
-    let ran = check(twice, "mutex");
-    assert!(ran.code == 1 && ran.out.contains("would be fail: the lock is held"), "{ran:?}");
+    check(twice, "mutex").expect_out(1, "would be fail: the lock is held");
     expect(&twice.replace("1 :ok", "1 :fail"), "mutex", 0, "");
     expect(&format!("2 :invoke :release nil\n2 :info :release nil\n{twice}"), "mutex", 0, "");
     expect("0 :invoke :release nil\n0 :ok :release nil", "mutex", 1, "");
@@ -174,12 +171,8 @@ fn a_failure_that_the_times_deny_is_unknown() {
                 {:process 0 :type :invoke :f :write :value 1 :time 10}\n\
                 {:process 0 :type :ok :f :write :time 20}";
     expect(text, "register", 2, "`time` goes backward in line 3");
-    expect(
-        &text.replace(":value 1 :time 40", ":value 2 :time 40"),
-        "register",
-        1,
-        "in the order of its times too",
-    );
+    let unwritten = text.replace(":value 1 :time 40", ":value 2 :time 40");
+    expect(&unwritten, "register", 1, "in the order of its times too");
     let indexed = check(&text.replace(":time", ":index 0 :time"), "register");
     assert!(indexed.code == 1 && !indexed.err.contains("backward"), "{indexed:?}");
 }
@@ -193,12 +186,8 @@ fn no_event_is_dropped_silently() {
         expect(&text, "register", 65, "expected ");
     }
     for line in ["2 invoke read nil", "2\tinvok\tread\tnil", ":invoke :read nil"] {
-        expect(
-            &format!("1 :invoke :write 2\n1 :info :write 2 :timeout\n{line}"),
-            "register",
-            65,
-            "history:3:1: ",
-        );
+        let text = format!("1 :invoke :write 2\n1 :info :write 2 :timeout\n{line}");
+        expect(&text, "register", 65, "history:3:1: ");
     }
 }
 

@@ -33,9 +33,8 @@ fn show_prints_the_steps_of_the_recorded_trace() {
     let recorded: Value = recorded.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()).collect();
     let shown = sandbox.run(&format!("show {path} --json")).json();
     assert_eq!((&shown["trace"], &shown["verdict"]), (&recorded, &json!("fail")));
-    assert_eq!(
-        (&shown["violation"]["property"], &shown["violation"]["step"]),
-        (&json!("count-bounded"), &shown["steps"])
+    assert!(
+        shown["violation"]["property"] == "count-bounded" && shown["violation"]["step"] == shown["steps"]
     );
     let why = sandbox.run(&format!("show {path} --why 1 --json")).json();
     assert_eq!((&why["shown"], why["trace"].as_array().unwrap().last()), (&json!(1), Some(&recorded[1])));
@@ -46,10 +45,8 @@ fn compare_prints_the_first_steps_that_differ() {
     let sandbox = Sandbox::new();
     let path = sandbox.found();
     assert_eq!(sandbox.run(&format!("compare {path} {path} --json")).json()["difference"], Value::Null);
-    sandbox.write(
-        "short.schedule",
-        &format!("{}\n", sandbox.read(&path).trim_end().rsplit_once('\n').unwrap().0),
-    );
+    let text = sandbox.read(&path);
+    sandbox.write("short.schedule", &format!("{}\n", text.trim_end().rsplit_once('\n').unwrap().0));
     let object = sandbox.run(&format!("compare {path} short.schedule --json")).json();
     let difference = &object["difference"];
     assert_eq!(json!([object["steps_same"], difference["a"]["step"], difference["b"]]), json!([4, 5, null]));

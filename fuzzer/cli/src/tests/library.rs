@@ -10,6 +10,10 @@ fn campaign(sandbox: &Sandbox) -> Campaign {
     Campaign::new(toy()).regressions(sandbox.0.join("saved")).executions(50).steps_max(300)
 }
 
+fn found(sandbox: &Sandbox) -> String {
+    campaign(sandbox).seed(2).run().failures()[0].schedule.clone()
+}
+
 /// What `assert_ok` panics with.
 fn complaint(result: &CampaignResult) -> String {
     *catch_unwind(AssertUnwindSafe(|| result.assert_ok())).unwrap_err().downcast().unwrap()
@@ -49,7 +53,7 @@ fn a_saved_schedule_concerns_only_campaigns_that_could_find_it() {
 #[test]
 fn a_saved_schedule_that_passes_is_a_guard_and_a_damaged_one_an_error() {
     let sandbox = Sandbox::new();
-    let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
+    let schedule = found(&sandbox);
     sandbox.write("saved/toy/fixed.schedule", &schedule.replace("contract", "set safe=on\ncontract"));
     let result = campaign(&sandbox).set("safe", "on").run();
     assert!(result.is_ok() && result.executions() == 50, "{result}");
@@ -115,7 +119,7 @@ fn a_campaign_replays_its_own_schedule_even_if_the_minimizer_added_a_fault() {
 #[test]
 fn a_saved_schedule_that_has_drifted_is_no_pass() {
     let sandbox = Sandbox::new();
-    let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
+    let schedule = found(&sandbox);
     let drifted = schedule.replace("contract", "set safe=on\ncontract").replace("Low 1", "Low 99");
     sandbox.write("saved/toy/a.schedule", &drifted);
     let result = campaign(&sandbox).set("safe", "on").steps_max(50).run();
@@ -136,7 +140,7 @@ fn a_second_contract_overrides_only_what_it_names() {
 #[test]
 fn a_saved_schedule_that_is_not_replayed_is_named_with_the_reason() {
     let sandbox = Sandbox::new();
-    let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
+    let schedule = found(&sandbox);
     sandbox.write("saved/toy/a.schedule", &schedule);
     let result = campaign(&sandbox).contract("capacity=7").seed(2).run().to_string();
     assert!(result.contains("a.schedule: it has another contract"), "{result}");

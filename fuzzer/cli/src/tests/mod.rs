@@ -50,9 +50,11 @@ mod workloads;
 
 use crate::session::{Screen, Session};
 use crate::toy::toy;
+use crate::toy_builds::{Build, lock};
 use misrule_report::Style;
 use misrule_world::{Target, target};
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -83,6 +85,23 @@ struct Ran {
 }
 
 impl Ran {
+    #[track_caller]
+    fn expect(&self, code: u8) {
+        assert_eq!(self.code, code, "{self:?}");
+    }
+
+    /// Asserts the exit code, and a part of standard output.
+    #[track_caller]
+    fn expect_out(&self, code: u8, says: &str) {
+        assert!(self.code == code && self.out.contains(says), "expected {code} and `{says}`: {self:?}");
+    }
+
+    /// Asserts the exit code, and a part of standard error.
+    #[track_caller]
+    fn expect_err(&self, code: u8, says: &str) {
+        assert!(self.code == code && self.err.contains(says), "expected {code} and `{says}`: {self:?}");
+    }
+
     /// Standard output as the one JSON object that it must be.
     fn json(&self) -> Value {
         let value: Value =
@@ -108,8 +127,25 @@ impl Sandbox {
         Self(path)
     }
 
+    /// A sandbox with one file.
+    fn with(path: &str, text: &str) -> Self {
+        let sandbox = Self::new();
+        sandbox.write(path, text);
+        sandbox
+    }
+
     fn run(&self, line: &str) -> Ran {
         self.run_with(&[toy()], line)
+    }
+
+    fn on(&self, build: Build, line: &str) -> Ran {
+        self.run_with(&[lock(build)], line)
+    }
+
+    fn files(&self, directory: &str) -> BTreeMap<String, String> {
+        let entries = std::fs::read_dir(self.0.join(directory)).unwrap();
+        let names = entries.map(|file| file.unwrap().file_name().into_string().unwrap());
+        names.map(|name| (name.clone(), self.read(&format!("{directory}/{name}")))).collect()
     }
 
     fn run_with(&self, targets: &[Target], line: &str) -> Ran {
@@ -145,7 +181,7 @@ impl Sandbox {
     /// Tests depend on its steps, so it comes from `random`, which changes less often than the default.
     fn found(&self) -> String {
         let ran = self.run("fuzz toy --strategy random --seed 2 --out found --json");
-        assert_eq!(ran.code, 1, "{ran:?}");
+        ran.expect(1);
         ran.json()["failures"][0]["path"].as_str().unwrap().to_owned()
     }
 }

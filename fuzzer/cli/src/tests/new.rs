@@ -74,11 +74,8 @@ fn a_project_has_all_files_of_its_example() {
             assert_eq!(made.get(path), Some(text), "{example}: {path}");
         }
         for part in ["src", "tests", "corpus"] {
-            assert_eq!(
-                texts(&project, &project.join(part)),
-                texts(&package, &package.join(part)),
-                "{example}"
-            );
+            let [made, own] = [&project, &package].map(|root| texts(root, &root.join(part)));
+            assert_eq!(made, own, "{example}");
         }
     }
 }
@@ -105,8 +102,7 @@ fn the_ci_file_fetches_the_commit_that_the_clone_had() {
         "mv it* remote; cd remote; git rev-parse HEAD; echo now >fuzzer/cli/Cargo.toml; {commit}"
     ));
 
-    let workflow =
-        |name: &str| fs::read_to_string(sandbox.0.join(name).join(".github/workflows/misrule.yml")).unwrap();
+    let workflow = |name: &str| sandbox.read(&format!("{name}/.github/workflows/misrule.yml"));
     let project = workflow("project");
     let fetches: Vec<&str> = project.lines().filter(|line| line.contains("git clone")).collect();
     assert!(fetches.len() == 2 && fetches[0] == fetches[1], "one for each job: {project}");
@@ -120,9 +116,8 @@ fn the_ci_file_fetches_the_commit_that_the_clone_had() {
 #[test]
 fn what_cannot_be_made_leaves_nothing() {
     let sandbox = Sandbox::new();
-    fs::create_dir_all(sandbox.0.join("there/cached/fuzzer/cli")).unwrap();
     for file in ["there/cached/.cargo-ok", "there/cached/fuzzer/cli/Cargo.toml"] {
-        fs::write(sandbox.0.join(file), "").unwrap();
+        sandbox.write(file, "");
     }
     for (line, told) in [
         ("new there", "there exists"),

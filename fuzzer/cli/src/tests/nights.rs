@@ -25,7 +25,7 @@ fn a_failure_keeps_the_day_on_which_it_was_first_seen_when_old_runs_are_pruned()
     night_of(&sandbox, &code, 2, "--keep-runs 1");
     assert!(!sandbox.0.join(first).exists());
     let last = sandbox.run_with(&code, NIGHT);
-    assert!(last.code == 1 && last.out.contains("; first seen 2020-01-01\n"), "{last:?}");
+    last.expect_out(1, "; first seen 2020-01-01\n");
     let run = last.last("run");
     assert!(sandbox.run(&format!("status {run}")).out.contains(", first seen 2020-01-01\n"));
     assert!(sandbox.read(&format!("{run}/report.html")).contains("<li>first seen 2020-01-01</li>"));

@@ -9,8 +9,7 @@ const STALLS: &str = "misrule schedule 1\ntarget toy 1.0.0\nset safe=on\nset pro
 fn a_stall_is_found_minimized_and_replayed() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run("fuzz toy --seed 1 --set safe=on --set promises=on --set bug=silent --out r");
-    assert_eq!(ran.code, 1, "{ran:?}");
-    assert!(ran.out.contains("liveness    sampled\n"), "{}", ran.out);
+    ran.expect_out(1, "liveness    sampled\n");
     assert!(ran.out.contains("FAILED  recovers-after-heal: no progress in 50 rounds"), "{}", ran.out);
     assert!(ran.out.contains("n1 waits for the count after "), "{}", ran.out);
     assert!(ran.out.contains("faults stop, n1, n2 must make progress"), "{}", ran.out);
@@ -26,13 +25,8 @@ fn a_stall_is_found_minimized_and_replayed() {
     let trace = sandbox.read(&format!("{folder}/trace.jsonl"));
     assert!(trace.lines().last().unwrap().contains("\"recovery\":true"), "{trace}");
     let found = sandbox.run(&format!("minimize {folder}/found.schedule --json"));
-    assert_eq!(
-        (found.code, found.json()["property"].as_str()),
-        (0, Some("recovers-after-heal")),
-        "{found:?}"
-    );
-    let shown = sandbox.run(&format!("show {folder}/minimized.schedule --why 2"));
-    assert_eq!(shown.code, 0, "{shown:?}");
+    assert!(found.code == 0 && found.json()["property"] == "recovers-after-heal", "{found:?}");
+    sandbox.run(&format!("show {folder}/minimized.schedule --why 2")).expect(0);
 }
 
 #[test]
@@ -43,7 +37,7 @@ fn recoveries_are_counted_apart() {
         let line =
             format!("fuzz toy --seed 1 {settings} --executions 100 --liveness {when} --out {out} --json");
         let ran = sandbox.run(&line);
-        assert_eq!(ran.code, 0, "{ran:?}");
+        ran.expect(0);
         ran.json()
     };
     let (never, always) = (run("never", "a"), run("always", "b"));

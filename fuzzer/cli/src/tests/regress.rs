@@ -32,7 +32,7 @@ fn corpus() -> Sandbox {
 fn each_outcome_is_told_in_one_line() {
     let sandbox = corpus();
     let ran = sandbox.run("regress");
-    assert_eq!(ran.code, 65, "{ran:?}");
+    ran.expect(65);
     let lines: Vec<&str> = ran.out.lines().collect();
     for (line, (file, text)) in lines.iter().zip([
         ("diverged.schedule: ", "the header records 0123456789abcdef"),
@@ -54,8 +54,7 @@ fn each_outcome_is_told_in_one_line() {
         let path = format!("corpus/toy/{name}{}", if name == "deeper" { "" } else { ".schedule" });
         assert_eq!(sandbox.run(&format!("regress {path}")).code, code, "{name}");
     }
-    let none = sandbox.run("regress runs");
-    assert!(none.code == 65 && none.err.contains("no schedule below runs; "), "{none:?}");
+    sandbox.run("regress runs").expect_err(65, "no schedule below runs; ");
 }
 
 #[test]
@@ -130,16 +129,15 @@ fn keep_copies_a_failure_that_then_behaves_as_recorded() {
     assert_eq!(sandbox.run("regress").last("fails_as_recorded"), "1");
 
     let again = sandbox.run(&format!("keep {id} --comment other"));
-    assert!(again.code == 64 && again.err.contains("exists; choose another name with --name"), "{again:?}");
+    again.expect_err(64, "exists; choose another name with --name");
     assert_eq!(sandbox.read(ran.last("file")), text, "never overwritten");
     let ran = sandbox.run(&format!("keep {id} --name twice --comment Counts_too_far."));
     assert_eq!(ran.last("file"), "corpus/toy/twice.schedule");
     assert!(ran.err.contains(".schedule already has this schedule"), "{ran:?}");
     assert!(sandbox.read("corpus/toy/twice.schedule").contains("\n# Counts_too_far.\n"));
-    let refused = |ran: Ran, text: &str| assert!(ran.code == 64 && ran.err.contains(text), "{ran:?}");
+    let refused = |ran: Ran, text: &str| ran.expect_err(64, text);
     refused(sandbox.run(&format!("keep {id} --name ../x")), "use letters, digits");
-    let all_runs = sandbox.run("keep runs/toy");
-    assert!(all_runs.code == 65 && all_runs.err.contains("a run's failures/"), "{all_runs:?}");
+    sandbox.run("keep runs/toy").expect_err(65, "a run's failures/");
     refused(sandbox.run("keep 0123"), "unknown failure `0123`; known: 0001-count-bounded-");
 }
 

@@ -56,17 +56,9 @@ fn a_repaired_guard_still_catches_the_bug() {
         let sandbox = kept(FIRST);
         assert_eq!(outcome(&sandbox, fixed(FIRST), "--update").0, "updated");
         assert!(sandbox.read(FILE).contains("# states views "));
-        assert_eq!(
-            outcome(&sandbox, fixed(build), "--repair --update"),
-            ("repaired".to_owned(), 0),
-            "{build:?}"
-        );
+        assert_eq!(outcome(&sandbox, fixed(build), "--repair --update"), ("repaired".into(), 0), "{build:?}");
         assert_eq!(outcome(&sandbox, fixed(build), "--repair").0, "passes-as-recorded");
-        assert_eq!(
-            outcome(&sandbox, build, "--repair --update"),
-            ("fails-otherwise".to_owned(), 1),
-            "{build:?}"
-        );
+        assert_eq!(outcome(&sandbox, build, "--repair --update"), ("fails-otherwise".into(), 1), "{build:?}");
     }
 }
 
@@ -99,8 +91,7 @@ fn what_cannot_be_repaired_is_said_and_stays() {
     for update in ["", "--update"] {
         sandbox.on(fixed(FIRST), &format!("regress {update}"));
         let before = sandbox.read(FILE);
-        let ran = sandbox.on(never, "regress --repair --update --time 200ms");
-        assert!(ran.code == 3 && ran.out.contains("cannot be repaired"), "{ran:?}");
+        sandbox.on(never, "regress --repair --update --time 200ms").expect_out(3, "cannot be repaired");
         assert_eq!(sandbox.read(FILE), before);
     }
     sandbox.write(FILE, &sandbox.read(FILE).replace("deliver", "delivr"));
@@ -123,8 +114,7 @@ fn a_panic_that_has_moved_to_another_line_is_the_same_failure() {
     let (first, second) = (Build { panics: Some(false), ..FIRST }, Build { panics: Some(true), ..FIRST });
     let sandbox = kept(first);
     assert_eq!(outcome(&sandbox, second, "").0, "fails-otherwise");
-    let ran = sandbox.on(second, "regress --repair --update");
-    assert!(ran.code == 0 && ran.out.contains("the panic has moved"), "{ran:?}");
+    sandbox.on(second, "regress --repair --update").expect_out(0, "the panic has moved");
     assert_eq!(outcome(&sandbox, second, "").0, "fails-as-recorded");
 }
 
@@ -145,16 +135,14 @@ fn without_a_bug_only_a_quote_of_its_message_identifies_a_panic() {
 fn a_setting_that_is_gone_is_left_out() {
     let sandbox = kept(FIRST);
     sandbox.write(FILE, &sandbox.read(FILE).replace("contract", "set old=on\ncontract"));
-    let ran = sandbox.on(CHANGED[1], "regress --repair --update");
-    assert!(ran.code == 0 && ran.out.contains("\n-set old=on"), "{ran:?}");
+    sandbox.on(CHANGED[1], "regress --repair --update").expect_out(0, "\n-set old=on");
 }
 
 #[test]
 #[ignore = "slow"]
 fn only_a_complete_search_makes_a_guard() {
     let sandbox = kept(FIRST);
-    let ran = sandbox.on(fixed(FIRST), "regress --repair --update --time 1ms");
-    assert!(ran.code == 3 && ran.out.contains("--time ended the search"), "{ran:?}");
+    sandbox.on(fixed(FIRST), "regress --repair --update --time 1ms").expect_out(3, "--time ended the search");
     assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update --time 1h").0, "updated");
 }
 

@@ -42,26 +42,18 @@ fn verdicts_follow_the_header() {
     let (expect, trace, contract) = (line("expect"), line("trace"), line("contract"));
     let last = text.trim_end().lines().last().unwrap();
     let without_trace = text.replace(&format!("{trace}\n"), "");
+    let safe = format!("set safe=on\n{contract}");
+    let other_trace = text.replace(trace, "trace 0123456789abcdef");
     for (name, text, verdict, code) in [
         ("as recorded", text.clone(), "fail", 1),
         ("no expectation", text.replace(&format!("{expect}\n"), ""), "fail", 1),
         ("expects to pass", text.replace(expect, "expect pass"), "fail", 1),
         ("another failure", text.replace(expect, "expect fail no-panic 0123456789abcdef"), "other", 1),
-        ("fixed", text.replace(contract, &format!("set safe=on\n{contract}")), "pass", 0),
-        (
-            "fixed, hash left out",
-            without_trace.replace(contract, &format!("set safe=on\n{contract}")),
-            "pass",
-            0,
-        ),
+        ("fixed", text.replace(contract, &safe), "pass", 0),
+        ("fixed, hash left out", without_trace.replace(contract, &safe), "pass", 0),
         ("cannot apply", without_trace.replace(last, "restart 1"), "drift", 3),
-        ("another trace", text.replace(trace, "trace 0123456789abcdef"), "diverged", 3),
-        (
-            "another version",
-            text.replace("toy 1.0.0", "toy 0.9.0").replace(trace, "trace 0123456789abcdef"),
-            "fail",
-            1,
-        ),
+        ("another trace", other_trace.clone(), "diverged", 3),
+        ("another version", other_trace.replace("toy 1.0.0", "toy 0.9.0"), "fail", 1),
     ] {
         sandbox.write("x.schedule", &text);
         let ran = sandbox.run("replay x.schedule --json");
@@ -70,8 +62,7 @@ fn verdicts_follow_the_header() {
     }
     sandbox.write("x.schedule", &text.replacen("Low 1\n", "High 1\n", 1));
     let ran = sandbox.run("replay x.schedule --json");
-    assert_eq!(ran.code, 3, "{ran:?}");
-    assert!(ran.err.contains("drift: `deliver 1->2 High 1`: no such message waits; "), "{}", ran.err);
+    ran.expect_err(3, "drift: `deliver 1->2 High 1`: no such message waits; ");
     assert_eq!(ran.json()["drift"][0]["why"], "no such message waits");
 }
 
@@ -124,14 +115,12 @@ fn minimize_writes_a_schedule_that_fails_the_same_way() {
     assert_eq!(sandbox.run(&format!("minimize {found} --out small.schedule")).code, 64, "never overwrites");
     let ran = sandbox.run(&format!("minimize {path} --json"));
     assert_eq!(ran.json()["out"], path.as_str(), "goes on with what it has made: {ran:?}");
-    sandbox.write("pass.schedule", "misrule schedule 1\ntarget toy 1.0.0\ncontract fifo\nseed 1\n");
+    let header = "misrule schedule 1\ntarget toy 1.0.0\ncontract fifo\nseed 1\n";
+    sandbox.write("pass.schedule", header);
     let ran = sandbox.run("minimize pass.schedule");
     assert_eq!((ran.code, ran.last("verdict")), (0, "pass"));
     assert!(!sandbox.0.join("pass.minimized.schedule").exists());
-    sandbox.write(
-        "tail.schedule",
-        "misrule schedule 1\ntarget toy 1.0.0\ncontract fifo\nseed 1\n\ntail seed=1 steps=500 faults=none\n",
-    );
+    sandbox.write("tail.schedule", &format!("{header}\ntail seed=1 steps=500 faults=none\n"));
     let ran = sandbox.run("minimize tail.schedule");
     assert_eq!((ran.code, ran.last("steps_minimized")), (0, "5"), "{ran:?}");
 }

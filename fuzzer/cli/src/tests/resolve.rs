@@ -2,17 +2,12 @@
 
 use crate::resolve::{guidance, is_unfollowed, lenses, settings, stated};
 use crate::toy::toy;
+use misrule_files::resolve::ModelLenses::{LastResort, Preferred};
 use misrule_host::exit::Error;
 use misrule_world::Target;
 
 fn of_default(target: &Target, given: Option<&str>, guidance: &str) -> Result<Vec<String>, Error> {
-    lenses(
-        target,
-        &settings(target, &[]).unwrap(),
-        given,
-        guidance,
-        misrule_files::resolve::ModelLenses::Preferred,
-    )
+    lenses(target, &settings(target, &[]).unwrap(), given, guidance, Preferred)
 }
 
 #[test]
@@ -22,16 +17,11 @@ fn what_no_model_follows_has_lenses_at_the_implementation() {
     target.lenses = all.to_vec();
     for (bound, unfollowed) in [("4", false), ("7", true)] {
         let settings = settings(&target, &[("bound".to_owned(), bound.to_owned())]).unwrap();
-        let get = |given| {
-            lenses(&target, &settings, given, "frontier", misrule_files::resolve::ModelLenses::Preferred)
-                .unwrap()
-        };
+        let get = |given| lenses(&target, &settings, given, "frontier", Preferred).unwrap();
         let at = if unfollowed { "impl" } else { "model" };
         assert_eq!(is_unfollowed(&target, &settings), unfollowed);
         assert_eq!(get(None)[..2], [format!("delivery@{at}"), "shape".to_owned()]);
-        let unjudged =
-            lenses(&target, &settings, None, "frontier", misrule_files::resolve::ModelLenses::LastResort)
-                .unwrap();
+        let unjudged = lenses(&target, &settings, None, "frontier", LastResort).unwrap();
         assert_eq!(unjudged[..2], ["delivery@impl", "shape"]);
         assert_eq!(get(Some("pairs")), [format!("pairs@{at}")]);
         assert_eq!(get(Some("pairs@model")), ["pairs@model"], "the target says why not");

@@ -1,6 +1,7 @@
 //! Scenarios, from `misrule.toml` to the regression corpus.
 
 use super::Sandbox;
+
 use crate::{Actor, Campaign, Context, Target, cluster, goals_for, names, sometimes};
 use serde_json::json;
 
@@ -83,9 +84,7 @@ const THRICE: &str = "[[scenario]]\nname = \"thrice\"\nstages = [\n  \"timer Pas
 const FUZZ: &str = "fuzz relay --goal thrice --seed 1 --steps 5000 --workers 0 --out run";
 
 fn project(file: &str) -> Sandbox {
-    let sandbox = Sandbox::new();
-    sandbox.write("misrule.toml", file);
-    sandbox
+    Sandbox::with("misrule.toml", file)
 }
 
 #[test]
@@ -93,11 +92,7 @@ fn a_scenario_becomes_a_minimized_schedule_with_a_comment_at_each_stage() {
     let sandbox = project(THRICE);
     let ran = sandbox.run_with(&relay(Code::Sound), &format!("{FUZZ} --json"));
     let scenario = &ran.json()["scenario"];
-    assert_eq!(
-        (ran.code, &scenario["matched"], &scenario["missing"]),
-        (0, &json!(4), &json!(null)),
-        "{ran:?}"
-    );
+    assert!(ran.code == 0 && scenario["matched"] == 4 && scenario["missing"].is_null(), "{ran:?}");
     let schedule = sandbox.read("run/goal.schedule");
     assert_eq!(schedule.matches("# stage ").count(), 4, "{schedule}");
     let timers = schedule.lines().filter(|line| line.starts_with("timer "));
@@ -129,7 +124,7 @@ fn the_search_goes_on_after_the_last_stage() {
 fn a_stage_that_never_matches_is_inconclusive_and_the_report_says_what_happened() {
     let sandbox = project(THRICE);
     let ran = sandbox.run_with(&relay(Code::Silent), FUZZ);
-    assert_eq!(ran.code, 2, "{ran:?}");
+    ran.expect(2);
     for line in
         ["furthest   stage 1: timer Pass at a", "never seen stage 2: acknowledged", "\ninstead ", "no proof"]
     {
@@ -150,8 +145,7 @@ fn a_mistake_has_its_line_and_column_however_the_file_was_saved() {
     for (old, new, error) in cases {
         let file = THRICE.replace(old, new);
         for file in [format!("\u{feff}{}", file.replace('\n', "\r\n")), file] {
-            let ran = project(&file).run_with(&relay(Code::Sound), FUZZ);
-            assert!(ran.code == 65 && ran.err.contains(error), "{error}: {ran:?}");
+            project(&file).run_with(&relay(Code::Sound), FUZZ).expect_err(65, error);
         }
     }
 }
@@ -160,7 +154,7 @@ fn a_mistake_has_its_line_and_column_however_the_file_was_saved() {
 fn a_fault_that_the_campaign_lacks_is_refused() {
     for flag in ["--contract no-crash", "--faults none"] {
         let ran = Sandbox::new().run_with(&relay(Code::Sound), &format!("fuzz relay --goal declared {flag}"));
-        assert!(ran.code == 64 && ran.err.contains("stage 2, column 1: `crash` cannot happen"), "{ran:?}");
+        ran.expect_err(64, "stage 2, column 1: `crash` cannot happen");
     }
 }
 
@@ -177,8 +171,7 @@ fn a_kept_scenario_is_tested_in_each_version_of_the_code() {
     let (_, command) = ran.out.split_once("leads there: misrule ").unwrap();
     let command = command.lines().next().unwrap().replace('\'', "") + " --workers 0 --out bug";
     assert_eq!(sandbox.run_with(&relay(Code::Buggy), &command).code, 1, "{command}");
-    let ran = regress(Code::Refactored, "");
-    assert!(ran.code == 0 && ran.out.contains("no longer fits"), "{ran:?}");
+    regress(Code::Refactored, "").expect_out(0, "no longer fits");
     assert!(regress(Code::Refactored, "--update").out.contains("the file has the new schedule"));
     let ran = regress(Code::Refactored, "");
     assert!(ran.code == 0 && !ran.out.contains("no longer fits"), "{ran:?}");

@@ -244,7 +244,6 @@ fn a_fractured_read_is_found_among_many_registers() {
             ["invoke", "ok"].map(|it| format!("{{:type :{it}, :process 0, :f :txn, :value [{parts}]}}\n"))
         });
         sandbox.write("h.edn", &lines.concat().concat());
-        let ran = sandbox.run("history h.edn --spec rw-register --consistency-models read-atomic");
-        assert_eq!(ran.code, code, "{ran:?}");
+        sandbox.run("history h.edn --spec rw-register --consistency-models read-atomic").expect(code);
     }
 }

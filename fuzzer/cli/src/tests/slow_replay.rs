@@ -34,7 +34,6 @@ impl Actor for Sleeper {
 #[ignore = "slow"]
 fn the_replay_leaves_half_of_the_time_to_the_search() {
     let sandbox = Sandbox::new();
-    std::fs::create_dir(sandbox.0.join("seeds")).unwrap();
     // These sleep for at least 11 seconds.
     for ticks in 1..=150 {
         let steps = "timer 1 Tick\n".repeat(ticks);

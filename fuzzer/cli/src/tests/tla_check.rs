@@ -104,9 +104,9 @@ fn a_deadlock_fails_unless_that_is_turned_off() {
     let sandbox = with_count("");
     let ran = sandbox.run("model check Count.tla --json");
     let deadlock = &ran.json()["properties"][0];
-    assert_eq!(
-        json!([ran.code, deadlock["name"], deadlock["verdict"]]),
-        json!([1, "no-deadlock", "violated"])
+    assert!(
+        ran.code == 1 && deadlock["name"] == "no-deadlock" && deadlock["verdict"] == "violated",
+        "{ran:?}"
     );
     assert_eq!(deadlock["behavior"][4]["count"], "<<2, 2>>");
     assert_eq!(sandbox.run("model check Count.tla --no-deadlock").code, 0);
@@ -119,11 +119,7 @@ fn a_cycle_is_shown_and_what_is_not_checked_is_no_pass() {
         "VARIABLE on\nNext == on' = ~on\nSpec == on = FALSE /\\ [][Next]_on /\\ WF_on(Next)\nRests == <>[]on";
     write_module(&sandbox, "Blink", body, "SPECIFICATION Spec PROPERTY Rests");
     let ran = sandbox.run("model check Blink.tla");
-    assert!(
-        ran.code == 1
-            && ran.out.contains("     2  Next\n          on = FALSE\n        (this is state 0 again"),
-        "{ran:?}"
-    );
+    ran.expect_out(1, "     2  Next\n          on = FALSE\n        (this is state 0 again");
     assert_eq!(sandbox.run("model check Blink.tla --json").json()["properties"][1]["cycle"], 0);
     let sampled = sandbox.run("model check Blink.tla --simulate 3 --depth 4");
     assert_eq!((sampled.code, sampled.last("behaviors"), sampled.last("states")), (2, "3", "15"));
@@ -179,8 +175,7 @@ fn a_trace_is_followed_with_the_mapping_of_campaigns() {
         (r#"{"node":0}"#, "run.ndjson:1:1: \"node\" must be"),
         (r#"{"kind":"deliver"}"#, "run.ndjson:1: this step cannot be followed: Map.tla:3:"),
     ] {
-        let ran = check(text);
-        assert!(ran.code == 65 && ran.err.contains(error), "{ran:?}");
+        check(text).expect_err(65, error);
     }
 }
 
@@ -191,15 +186,13 @@ fn a_check_of_nothing_is_no_pass() {
     assert_eq!(sandbox.run("model check Void.tla").code, 2);
     for line in [r#"{"event":{"name":"Take"}}"#, r#"{"kind":"local","evnt":"Take"}"#] {
         sandbox.write("run.ndjson", &format!("{}\n{line}", r#"{"event":"Take","args":[1,1]}"#));
-        let ran = sandbox.run("model check Count.tla --trace run.ndjson");
-        assert!(ran.code == 65 && ran.err.contains("run.ndjson:2:1: "), "{ran:?}");
+        sandbox.run("model check Count.tla --trace run.ndjson").expect_err(65, "run.ndjson:2:1: ");
     }
 }
 
 #[test]
 fn a_pass_that_says_little_has_a_warning() {
-    let sandbox = Sandbox::new();
-    sandbox.write("run.ndjson", "1\n2\n");
+    let sandbox = Sandbox::with("run.ndjson", "1\n2\n");
     let body = r#"EXTENDS Naturals, Sequences, TLC, Json
 VARIABLE n
 Init == n = 0
@@ -226,8 +219,7 @@ fn bad_files_and_flags_are_refused() {
     write_module(&sandbox, "Bad", "VARIABLE x\nInit == x = <<>>\nNext == x' = x[1]", "INIT Init NEXT Next");
     let ran = sandbox.run("model check Bad.tla");
     assert!(ran.code == 65 && ran.err.starts_with("error: Bad.tla:4:"), "{ran:?}");
-    let ran = sandbox.run("model check Count");
-    assert!(ran.code == 64 && ran.err.contains("the TLA+ module is `Count.tla`"), "{ran:?}");
+    sandbox.run("model check Count").expect_err(64, "the TLA+ module is `Count.tla`");
     for (line, code) in [
         ("check Missing.tla", 65),
         ("check Count.tla --config Missing.cfg", 65),

@@ -73,10 +73,7 @@ fn it_needs_a_specification_and_a_new_directory() {
     }
     // The toy's own checker fails, and the specification accepts every step.
     let ran = sandbox.run(&format!("{line} --spec Map.tla --out tlc"));
-    assert!(
-        ran.code == 0 && ran.out.contains("cd tlc && java -XX:+UseParallelGC tlc2.TLC MapBehavior\n"),
-        "{ran:?}"
-    );
+    ran.expect_out(0, "cd tlc && java -XX:+UseParallelGC tlc2.TLC MapBehavior\n");
     assert!(!sandbox.read(MODULE).contains("MisruleStops"));
     assert_eq!(sandbox.run("model check tlc/MapBehavior.tla").last("states"), ran.last("states"));
 }

@@ -118,11 +118,7 @@ fn values_from_before_the_history_hide_no_anomaly() {
     expect(skew, "rw-register --consistency-models snapshot-isolation", 0, warning);
     expect(case!("preloaded-values/lost-update"), "rw-register", 1, warning);
     for model in misrule_history::transactions::Model::ALL {
-        expect(
-            case!("preloaded-values/valid"),
-            &format!("rw-register --consistency-models {model}"),
-            0,
-            warning,
-        );
+        let flags = format!("rw-register --consistency-models {model}");
+        expect(case!("preloaded-values/valid"), &flags, 0, warning);
     }
 }
