@@ -1,9 +1,8 @@
 //! The coverage corpus: `fuzz --corpus`, `corpus coverage` and `corpus minimize`, over builds of one target.
 
-use super::{Ran, Sandbox};
-use crate::toy_builds::{Build, FIRST, lock};
+use super::Sandbox;
+use crate::toy_builds::{Build, FIRST};
 use misrule_world::Rng;
-use std::collections::BTreeMap;
 use std::fs;
 
 const FIXED: Build = Build { is_wrong: false, ..FIRST };
@@ -11,20 +10,6 @@ const RENAMED: Build = Build { names: ("Request", "timeout"), ..FIXED };
 const GREETING: Build = Build { greets: true, ticks: 3, ..FIXED };
 
 impl Sandbox {
-    pub(super) fn on(&self, build: Build, line: &str) -> Ran {
-        self.run_with(&[lock(build)], line)
-    }
-
-    fn files(&self, directory: &str) -> BTreeMap<String, String> {
-        let names = fs::read_dir(self.0.join(directory))
-            .unwrap()
-            .map(|file| file.unwrap().file_name().into_string().unwrap());
-        names
-            .map(|name| (self.read(&format!("{directory}/{name}")), name))
-            .map(|(text, name)| (name, text))
-            .collect()
-    }
-
     fn grown(&self, seed: u64, directory: &str) -> serde_json::Value {
         let line = format!(
             "fuzz lock --strategy frontier --lens shape,trace --seed {seed} --steps 2000 \
@@ -48,10 +33,7 @@ fn a_campaign_starts_with_all_that_the_last_one_reached() {
     assert_eq!(first["corpus"]["added"], files.len());
     // Another seed: the files bring their own draws.
     let second = sandbox.grown(2, "seeds");
-    assert_eq!(
-        (&second["corpus"]["points"], &second["corpus"]["repaired"]),
-        (&cells(&first).into(), &0.into())
-    );
+    assert!(second["corpus"]["points"] == cells(&first) && second["corpus"]["repaired"] == 0, "{second}");
     assert!(second["steps"].as_u64() >= Some(2_000), "seeds count toward no budget");
     assert!(files.iter().all(|(name, text)| sandbox.files("seeds")[name] == *text));
     let coverage = sandbox.on(FIXED, "corpus coverage seeds --json").json();
@@ -113,10 +95,8 @@ fn a_seed_that_fails_now_is_a_failure_with_the_seeds_own_draws() {
     let sandbox = Sandbox::new();
     let steps = "timer 1 tick\ntimer 1 tick\ndeliver 1->2 Ask 1\ndeliver 2->1 Answer 1\n\
                  timer 2 tick\ntimer 2 tick\ndeliver 2->1 Ask 1\ndeliver 1->2 Answer 1\n";
-    sandbox.write(
-        "seeds/mine.schedule",
-        &format!("misrule schedule 2\ntarget lock 0\ncontract fifo\nseed 77\n\n{steps}"),
-    );
+    let header = "misrule schedule 2\ntarget lock 0\ncontract fifo\nseed 77";
+    sandbox.write("seeds/mine.schedule", &format!("{header}\n\n{steps}"));
     let told = sandbox.on(FIRST, "fuzz lock --seed 1 --corpus seeds --json").json();
     assert_eq!((&told["verdict"], &told["executions"]), (&"fail".into(), &0.into()));
     let path = told["failures"][0]["path"].as_str().unwrap();
@@ -133,10 +113,8 @@ fn a_seed_that_fails_now_is_a_failure_with_the_seeds_own_draws() {
 #[test]
 fn seeds_have_only_the_faults_of_the_campaign() {
     let sandbox = Sandbox::new();
-    sandbox.on(
-        FIXED,
-        "fuzz lock --strategy random --lens trace --faults heavy --seed 1 --steps 3000 --corpus seeds",
-    );
+    let fuzz = "fuzz lock --strategy random --lens trace --faults heavy --seed 1 --steps 3000 --corpus seeds";
+    sandbox.on(FIXED, fuzz);
     assert!(sandbox.files("seeds").values().any(|text| text.contains("\ndrop ")));
     let told = sandbox.on(FIXED, "fuzz lock --faults none --seed 1 --steps 1 --corpus seeds --json").json();
     assert!(told["faults"].as_array().unwrap().iter().all(|fault| fault["drawn"] == 0), "{told}");
@@ -182,7 +160,7 @@ fn the_regression_corpus_may_be_the_coverage_corpus_too() {
     let sandbox = Sandbox::new();
     sandbox.grown(1, "corpus/lock");
     let ran = sandbox.on(RENAMED, "fuzz lock --seed 1 --steps 1 --corpus corpus/lock");
-    assert!(ran.code == 0 && ran.out.contains("corpus      0 schedules"), "{ran:?}");
+    ran.expect_out(0, "corpus      0 schedules");
 }
 
 #[test]
@@ -249,10 +227,20 @@ fn minimizing_relies_on_no_link_and_spares_what_people_wrote() {
     let untouched = sandbox.files("seeds");
     let refused = sandbox.on(FIXED, "corpus minimize seeds");
     assert_eq!((refused.code, sandbox.files("seeds")), (65, untouched), "{refused:?}");
-    // With several schedules for a point, the copy could be one of them.
-    let ran = sandbox.on(FIXED, "corpus minimize seeds --force --per-point 1");
-    assert!(ran.code == 0 && ran.err.contains("no lens `gone@impl`"), "{ran:?}");
+    sandbox.on(FIXED, "corpus minimize seeds --force").expect_err(0, "no lens `gone@impl`");
     assert_eq!(sandbox.read("seeds/story.schedule"), noted);
     assert!(!sandbox.0.join("seeds/copy.schedule").exists());
     assert_eq!(points(), before);
+}
+
+#[test]
+fn a_copy_is_none_of_the_schedules_of_a_point() {
+    let sandbox = Sandbox::new();
+    sandbox.grown(1, "seeds");
+    let minimized = || sandbox.on(FIXED, "corpus minimize seeds --json").json()["after"].take();
+    let size = minimized();
+    for (name, text) in sandbox.files("seeds") {
+        sandbox.write(&format!("seeds/z-{name}"), &text);
+    }
+    assert_eq!(minimized(), size);
 }

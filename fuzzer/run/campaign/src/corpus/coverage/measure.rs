@@ -5,19 +5,23 @@ use super::liveness::Liveness;
 use super::seeds;
 use crate::corpus::CorpusFile;
 use misrule_engine::Axis;
+use misrule_files::resolve::ModelLenses::Preferred;
 use misrule_files::spec::{self, Spec};
 use misrule_files::{folder, resolve, schedules, shown};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Point, STRATEGIES};
 use misrule_world::observe::spec_lens_name;
+use misrule_world::text::choice_line;
 use misrule_world::{
     Contract, Expectation, FaultProfile, Run, SettingKind, Setup, Target, Violation, Vocabulary,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::ffi::OsString;
+use std::iter::once;
 use std::path::Path;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The target and setup that files must share for their coverage to be comparable.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -84,6 +88,8 @@ pub(crate) struct Measured {
     /// The points that its comments record, each with its line.
     pub(crate) recorded: Vec<(Point, usize)>,
     pub(crate) steps: u32,
+    /// For the start and each step, a hash of the execution up to there.
+    pub(crate) prefixes: Vec<u64>,
     pub(crate) is_repaired: bool,
     /// Whether it has digests, and whether it needs new ones for this build.
     pub(crate) has_digests: bool,
@@ -154,13 +160,7 @@ impl Measure {
         let mut how = Self { group, lenses, spec };
         let own = how.own(session, path)?;
         let settings = resolve::settings(target, &own.settings)?;
-        how.lenses = resolve::lenses(
-            &how.attached(target)?,
-            &settings,
-            lens,
-            STRATEGIES[0].name,
-            resolve::ModelLenses::Preferred,
-        )?;
+        how.lenses = resolve::lenses(&how.attached(target)?, &settings, lens, STRATEGIES[0].name, Preferred)?;
         how.open(target, own).map(|_| how)
     }
 
@@ -199,7 +199,7 @@ impl Measure {
     ) -> Result<Measured, Error> {
         let target = session.target(&self.group.target)?;
         let own = self.own(session, path)?;
-        let Opened { setup, run, vocabulary, .. } = match opened.take().filter(|it| it.group == own) {
+        let Opened { group, setup, run, vocabulary } = match opened.take().filter(|it| it.group == own) {
             Some(same) => opened.insert(same),
             None => opened.insert(self.open(target, own)?),
         };
@@ -233,6 +233,13 @@ impl Measure {
         let line =
             |step: u32| step.checked_sub(1).and_then(|at| file.lines.get(at as usize)).copied().unwrap_or(1);
         let reached = find.points.clone();
+        // Each process numbers open message kinds in its own order, so only the words of a choice compare.
+        let hash = |hash: &mut u64, words: String| {
+            *hash = xxh3_64_with_seed(words.as_bytes(), *hash);
+            Some(*hash)
+        };
+        let lines = execution.choices.iter().map(|choice| choice_line(run.vocabulary(), *choice));
+        let prefixes = once(format!("{group:?}")).chain(lines).scan(seed.draws, hash).collect();
         let digests = file::digests(&file);
         let needs_digests = target.capabilities().replays_exactly && digests != find.digests;
         let text =
@@ -244,6 +251,7 @@ impl Measure {
                 .map(|(step, point)| (point, line(step)))
                 .collect(),
             steps: execution.steps(),
+            prefixes,
             is_repaired: execution.violation.is_none() && execution.choices != file.schedule.choices,
             has_digests: file::had_digests(&file),
             needs_digests,

@@ -12,6 +12,7 @@ use misrule_host::exit::Error;
 use misrule_host::files::write;
 use misrule_host::session::Session;
 use misrule_search::{FINDS_PER_POINT, Point};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
@@ -185,8 +186,7 @@ fn choose<'a>(
     members: &[&'a FileCoverage],
     per_point: u32,
 ) -> (Vec<Kept<'a>>, Vec<&'a FileCoverage>) {
-    let reached: Vec<_> = members.iter().map(|member| &member.reached[..]).collect();
-    let lengths = cover(&reached, covered.points.len(), per_point);
+    let lengths = distinct_cover(members, covered.points.len(), per_point);
     let points = |needed: &'a [(u32, u32)]| needed.iter().map(|(_, point)| covered.points[*point as usize]);
     let mut kept = Vec::new();
     let mut needless = Vec::new();
@@ -208,6 +208,31 @@ fn choose<'a>(
         records.extend(points(needed).filter(|point| recorded.insert(*point)));
     }
     (kept, needless)
+}
+
+/// A [`cover`] in which no file is a copy of another, or of its first steps. Such a file would count for a
+/// point without being another way to it.
+fn distinct_cover(members: &[&FileCoverage], points: usize, per_point: u32) -> Vec<usize> {
+    let mut reached: Vec<_> = members.iter().map(|member| &member.reached[..]).collect();
+    loop {
+        let lengths = cover(&reached, points, per_point);
+        let last_step = |at: usize| Some((reached[at][..lengths[at]].last()?.0 as usize, at));
+        let mut kept: Vec<_> = (0..members.len()).filter_map(last_step).collect();
+        kept.sort_by_key(|(step, _)| Reverse(*step));
+        let mut seen = BTreeSet::new();
+        let mut is_distinct = true;
+        for (step, at) in kept {
+            let prefixes = &members[at].measured.prefixes[..=step];
+            if seen.contains(&prefixes[step]) {
+                reached[at] = &[];
+                is_distinct = false;
+            }
+            seen.extend(prefixes.iter().copied());
+        }
+        if is_distinct {
+            return lengths;
+        }
+    }
 }
 
 /// The new file stays in the directory of the old one, which a campaign may use as its corpus.
