@@ -1,10 +1,10 @@
 //! Cancels executions when their time is up, after a signal, or when the supervisor asks.
 //!
 //! A [`Deadline`] wraps a [`Run`], and reports a canceled execution as undecided. So the engine needs no
-//! clock, and a canceled task keeps its counts.
+//! clock, and a canceled task keeps its counts. Each look at the clock also sends a worker's heartbeat.
 
 use crate::clock::Stopwatch;
-use crate::heartbeat::is_stopped;
+use crate::heartbeat::{is_connected, is_stopped};
 use crate::interrupt;
 use misrule_world::cancel::{self, Check};
 use misrule_world::{Choice, Effect, Report, Run, Snapshot, Target, Watch, outside};
@@ -24,6 +24,8 @@ pub const EXPLAIN_FOR: Duration = Duration::from_secs(3);
 
 /// Steps between two readings of the clock. For a slow target, the clock is read at every step.
 const STEPS_BETWEEN: u32 = 32;
+/// The same for the heartbeat of a run that follows a specification, whose steps cost far more.
+const STEPS_BETWEEN_BEATS: u32 = 16;
 
 /// Cancels the executions of the runs that it wraps. A new deadline is unset, and cancels nothing.
 #[derive(Clone, Default)]
@@ -91,7 +93,8 @@ impl Deadline {
 
     /// Makes one run observe this deadline.
     pub fn wrap_run<R>(&self, run: R, is_slow: bool) -> DeadlineRun<R> {
-        DeadlineRun { run, deadline: self.clone(), check: self.check(), is_slow, steps: 0 }
+        let period = if is_slow { 1 } else { STEPS_BETWEEN };
+        DeadlineRun { run, deadline: self.clone(), check: Some(self.check()), period, steps: 0 }
     }
 
     /// A check that cancels a waiting step once the deadline has expired.
@@ -116,13 +119,26 @@ impl Deadline {
     }
 }
 
+/// Wraps the target so that its steps send heartbeats. Outside a worker, returns it unchanged.
+pub fn with_heartbeat(target: Target) -> Target {
+    if !is_connected() {
+        return target;
+    }
+    target.supervised(|run, _| {
+        let deadline = Deadline::default();
+        Ok(Box::new(DeadlineRun { run, deadline, check: None, period: STEPS_BETWEEN_BEATS, steps: 0 }))
+    })
+}
+
 /// A run that observes a [`Deadline`].
 pub struct DeadlineRun<R> {
     run: R,
     deadline: Deadline,
-    /// Cancels a step that waits for a process, or whose checker is in a long search.
-    check: Check,
-    is_slow: bool,
+    /// Cancels a step that waits for a process, or whose checker is in a long search. `None` leaves that
+    /// to a deadline around this one.
+    check: Option<Check>,
+    /// Steps between two readings of the clock, and the steps since the last one.
+    period: u32,
     steps: u32,
 }
 
@@ -131,25 +147,23 @@ impl<R: DerefMut<Target = dyn Run>> DeadlineRun<R> {
     fn call(&mut self, is_due: bool, report: &mut Report, call: impl FnOnce(&mut dyn Run, &mut Report)) {
         let is_canceled =
             if is_due { self.deadline.cancel_if_expired() } else { self.deadline.has_canceled() };
-        if !is_canceled {
-            cancel::during(&self.check, || call(&mut *self.run, report));
+        match &self.check {
+            _ if is_canceled => {}
+            Some(check) => cancel::during(check, || call(&mut *self.run, report)),
+            None => call(&mut *self.run, report),
         }
         if self.deadline.has_canceled() {
-            mark_canceled(report);
+            // The execution ends as undecided, without the report of its unfinished step.
+            *report = Report { effect: Effect::CANCELED, ..Report::default() };
         }
     }
-}
-
-/// Ends the execution as undecided, and discards the report of the unfinished step.
-fn mark_canceled(report: &mut Report) {
-    *report = Report { effect: Effect::CANCELED, ..Report::default() };
 }
 
 impl<R: DerefMut<Target = dyn Run>> Run for DeadlineRun<R> {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        if self.is_slow {
+        if self.period == 1 {
             self.call(true, report, |run, report| run.reset(seed, watch, report));
         } else {
             self.run.reset(seed, watch, report);
@@ -157,9 +171,8 @@ impl<R: DerefMut<Target = dyn Run>> Run for DeadlineRun<R> {
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
-        self.steps = self.steps.wrapping_add(1);
-        let is_due = self.is_slow || self.steps.is_multiple_of(STEPS_BETWEEN);
-        self.call(is_due, report, |run, report| run.step(choice, report));
+        self.steps = if self.steps + 1 == self.period { 0 } else { self.steps + 1 };
+        self.call(self.steps == 0, report, |run, report| run.step(choice, report));
     }
 
     fn save(&self) -> Option<Snapshot> {

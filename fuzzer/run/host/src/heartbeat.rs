@@ -5,12 +5,9 @@
 //! hang of the target.
 
 use crate::clock::Stopwatch;
-use misrule_world::{Choice, Report, Run, Snapshot, Target, Watch, cancel, outside};
+use misrule_world::{cancel, outside};
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
-
-/// Steps between two checks of whether a heartbeat is due.
-const STEPS_BETWEEN: u32 = 16;
 
 /// Set only in a worker process.
 static HEARTBEAT: OnceLock<Mutex<Heartbeat>> = OnceLock::new();
@@ -54,43 +51,7 @@ pub fn is_stopped() -> bool {
     state.is_stopped
 }
 
-/// Wraps the target so that its steps send heartbeats. Outside a worker, returns it unchanged.
-pub fn with_heartbeat(target: Target) -> Target {
-    if HEARTBEAT.get().is_none() {
-        return target;
-    }
-    target.supervised(|run, _| Ok(Box::new(HeartbeatRun { run, steps: 0 })))
-}
-
-struct HeartbeatRun {
-    run: Box<dyn Run>,
-    steps: u32,
-}
-
-impl Run for HeartbeatRun {
-    misrule_world::forward_run!(run);
-
-    fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.run.reset(seed, watch, report);
-    }
-
-    fn step(&mut self, choice: Choice, report: &mut Report) {
-        self.steps = (self.steps + 1) % STEPS_BETWEEN;
-        if self.steps == 0 {
-            outside(is_stopped);
-        }
-        self.run.step(choice, report);
-    }
-
-    fn save(&self) -> Option<Snapshot> {
-        self.run.save()
-    }
-
-    fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool {
-        self.run.restore(snapshot, watch)
-    }
-
-    fn recover(&mut self, core: u32, report: &mut Report) {
-        self.run.recover(core, report);
-    }
+/// Whether this process is a worker.
+pub(crate) fn is_connected() -> bool {
+    HEARTBEAT.get().is_some()
 }

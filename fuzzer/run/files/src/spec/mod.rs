@@ -11,8 +11,8 @@ mod text;
 pub use files::{Paths, Read, read};
 
 use crate::folder::write;
+use misrule_host::deadline::with_heartbeat;
 use misrule_host::exit::Error;
-use misrule_host::heartbeat::with_heartbeat;
 use misrule_host::session::Session;
 use misrule_world::text::SpecLines;
 use misrule_world::{Target, Violation, observe};
