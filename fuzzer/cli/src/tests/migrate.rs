@@ -6,6 +6,7 @@ use crate::toy::toy;
 use crate::toy_builds::{Build, FIRST, lock};
 use misrule_files::described::Tie;
 use misrule_files::failures::shrunk;
+use misrule_files::migrate::needs;
 use misrule_world::{Setting, Settings, Target};
 
 const KEPT: &str = "corpus/lock/both.schedule";
@@ -154,10 +155,8 @@ fn an_old_guard_that_has_drifted_or_misses_its_states_is_no_pass() {
     for line in ["migrate corpus --dry-run", "migrate corpus"] {
         sandbox.write(KEPT, &guard[..guard.find("# states").unwrap()]);
         run(&sandbox, FIXED, line);
-        assert_eq!(
-            outcome(&sandbox, Build { ticks: 0, ..FIXED }, "--repair --update --time 100ms"),
-            "drifted"
-        );
+        let never = Build { ticks: 0, ..FIXED };
+        assert_eq!(outcome(&sandbox, never, "--repair --update --time 100ms"), "drifted");
     }
 }
 
@@ -181,10 +180,8 @@ fn an_old_guard_of_a_server_runs_with_the_projects_settings_and_is_rewritten() {
 fn bugs_and_comments_may_name_the_number_of_a_machine() {
     let sandbox = kept();
     let bug = "corpus/lock/both.bug.toml";
-    sandbox.write(
-        bug,
-        &sandbox.read(bug).replace("\nneeds = [", "\nunless = ['set rules']\nneeds = ['set tokio-rules', "),
-    );
+    let rule = "\nunless = ['set rules']\nneeds = ['set tokio-rules', ";
+    sandbox.write(bug, &sandbox.read(bug).replace("\nneeds = [", rule));
     let ran = run(&sandbox, FIRST, "fuzz lock --seed 1 --faults none --executions 100 --json");
     assert!(ran.json()["failures"][0]["bug"] == "both" && !ran.err.contains("rules"), "{ran:?}");
 
@@ -197,22 +194,29 @@ fn bugs_and_comments_may_name_the_number_of_a_machine() {
 }
 
 #[test]
+fn a_bug_may_name_the_fault_of_a_server_as_a_request_unless_that_is_an_operation() {
+    let parsed = |needs: [&str; 4]| needs.map(|need| need.parse().unwrap());
+    let stored = parsed(["request kill", "request clock-ahead", "request clock-back", "request put"]);
+    let server = like_a_server(toy());
+    assert_eq!(
+        needs(&server, &stored, |_| false),
+        parsed(["kill", "clock-jump", "clock-jump", "request put"])
+    );
+    assert_eq!(needs(&server, &stored, |_| true), stored);
+    assert_eq!(needs(&toy(), &stored, |_| false), stored);
+}
+
+#[test]
 fn an_old_coverage_corpus_shows_no_change_of_behavior_and_keeps_its_files() {
     let sandbox = Sandbox::new();
     let fuzz = "fuzz lock --seed 1 --executions 60 --corpus seeds --json";
     run(&sandbox, FIXED, fuzz);
     run(&sandbox, FIXED, "corpus minimize seeds");
-    let names = || {
-        let entries = std::fs::read_dir(sandbox.0.join("seeds")).unwrap();
-        entries
-            .map(|it| it.unwrap().file_name().into_string().unwrap())
-            .collect::<std::collections::BTreeSet<_>>()
-    };
+    let names = || sandbox.files("seeds").into_keys();
     let count = names().len();
     let mut old = Vec::new();
-    for name in names() {
+    for (name, text) in sandbox.files("seeds") {
         let path = format!("seeds/{name}");
-        let text = sandbox.read(&path);
         let (steps, digests) = text.split_once("# digests/1 ").unwrap();
         let aged =
             aged(&format!("{steps}# varied tokio-rules\n# digests/1 {}\n", "0".repeat(digests.trim().len())));
@@ -234,60 +238,54 @@ fn an_old_coverage_corpus_shows_no_change_of_behavior_and_keeps_its_files() {
 
     restore(&str::to_owned);
     assert_eq!(run(&sandbox, FIXED, "migrate seeds").last("migrated"), count.to_string());
-    for name in names() {
-        let text = sandbox.read(&format!("seeds/{name}"));
+    for (name, text) in sandbox.files("seeds") {
         assert!(misrule_campaign::corpus::coverage::renamed(name.as_ref(), &text, "").is_some(), "{name}");
     }
     assert_eq!(run(&sandbox, FIXED, "corpus minimize seeds").code, 0);
     assert_eq!(names().len(), count);
-    assert!(names().iter().all(|name| !sandbox.read(&format!("seeds/{name}")).contains("# format")));
+    assert!(sandbox.files("seeds").values().all(|text| !text.contains("# format")));
+}
+
+const SAVED: &str = "saved/toy/old.schedule";
+
+/// The executions and the failures of a test that first replays what is saved.
+fn tested(sandbox: &Sandbox, target: Target) -> (u64, usize) {
+    let result = Campaign::new(target).regressions(sandbox.0.join("saved")).executions(1).run();
+    (result.executions(), result.failures().len())
+}
+
+fn with_new_default() -> Target {
+    toy().setting(Setting::switch("new", true, "")).formerly("new", "off")
 }
 
 #[test]
 fn a_test_replays_the_schedules_that_an_earlier_release_has_saved() {
     let sandbox = Sandbox::new();
-    sandbox.write("saved/toy/old.schedule", &aged(&sandbox.read(&sandbox.found())));
-    let result = Campaign::new(on_machine(toy())).regressions(sandbox.0.join("saved")).executions(1).run();
-    assert_eq!((result.executions(), result.failures().len()), (0, 1));
+    sandbox.write(SAVED, &aged(&sandbox.read(&sandbox.found())));
+    assert_eq!(tested(&sandbox, on_machine(toy())), (0, 1));
 }
 
 #[test]
 fn a_former_default_excuses_only_files_that_do_not_state_it() {
     let sandbox = Sandbox::new();
     let old = sandbox.read(&sandbox.found());
-    let target = || toy().setting(Setting::switch("new", true, "")).formerly("new", "off");
     for (text, executions) in [(old.clone(), 0), (old.replace("\ncontract", "\nset new=off\ncontract"), 1)] {
-        sandbox.write("saved/toy/old.schedule", &text);
-        let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
-        assert_eq!(result.executions(), executions);
+        sandbox.write(SAVED, &text);
+        assert_eq!(tested(&sandbox, with_new_default()).0, executions);
     }
 }
 
 #[test]
-fn a_repaired_file_still_implies_a_former_default() {
+fn a_repaired_or_migrated_file_still_implies_a_former_default() {
     let sandbox = Sandbox::new();
-    let old = sandbox.read(&sandbox.found());
-    let stale: String = old
-        .lines()
-        .map(|line| if line.starts_with("trace ") { "trace 0000000000000000" } else { line })
-        .flat_map(|line| [line, "\n"])
-        .collect();
-    let target = || toy().setting(Setting::switch("new", true, "")).formerly("new", "off");
-    sandbox.write("saved/toy/old.schedule", &stale);
-    sandbox.run_with(&[target()], "regress --repair --update saved/toy/old.schedule");
-    assert_ne!(sandbox.read("saved/toy/old.schedule"), stale);
-    let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
-    assert_eq!((result.executions(), result.failures().len()), (0, 1));
-}
-
-#[test]
-fn a_migrated_file_still_implies_a_former_default() {
-    let sandbox = Sandbox::new();
-    let old = sandbox.read(&sandbox.found()).replace("misrule schedule 7", "misrule schedule 1");
-    let target = || toy().setting(Setting::switch("new", true, "")).formerly("new", "off");
-    sandbox.write("saved/toy/old.schedule", &old);
-    sandbox.run_with(&[target()], "migrate saved/toy/old.schedule");
-    assert_ne!(sandbox.read("saved/toy/old.schedule"), old);
-    let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
-    assert_eq!((result.executions(), result.failures().len()), (0, 1));
+    let text = sandbox.read(&sandbox.found());
+    for (command, old) in [
+        ("regress --repair --update", text.replace(trace_of(&text).unwrap(), OLD_TRACE)),
+        ("migrate", text.replace("misrule schedule 7", "misrule schedule 1")),
+    ] {
+        sandbox.write(SAVED, &old);
+        sandbox.run_with(&[with_new_default()], &format!("{command} {SAVED}"));
+        assert_ne!(sandbox.read(SAVED), old);
+        assert_eq!(tested(&sandbox, with_new_default()), (0, 1), "{command}");
+    }
 }

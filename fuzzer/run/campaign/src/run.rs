@@ -202,9 +202,9 @@ pub(crate) fn run_plan<'a>(
     purpose: Purpose,
 ) -> Result<Finished<'a>, Error> {
     let files = Corpus::read(session, &plan)?;
-    plan.search.bugs = files.open_bugs(plan.target).into();
-    let options = &plan.options;
     let corpus = files.load(plan.target)?;
+    plan.search.bugs = files.open_bugs(plan.target, &corpus).into();
+    let options = &plan.options;
     let entries = corpus::entries(&corpus, &plan.deadline);
     plan.check()?;
     let resumes = matches!(options.start, Start::Resume(_));

@@ -12,6 +12,7 @@ use misrule_world::{Expectation, Violation};
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::path::Path;
+use std::slice::from_ref;
 
 /// A failure that has been copied into the regression corpus.
 #[derive(Clone, Serialize, Deserialize)]
@@ -80,7 +81,7 @@ impl Filing {
         // The servers of all campaigns share a directory, and their rules have only faults.
         let may_join = self.may_join && !starts_programs;
         let asked = all.iter().filter(|bug| bug.name == self.bug || (may_join && bug.state == State::Open));
-        let asked: Vec<Bug> = asked.map(|bug| bug.as_bug(loaded.target)).collect();
+        let asked: Vec<Bug> = asked.map(|bug| bug.as_bug(loaded.target, from_ref(loaded))).collect();
         let excuse = case.as_ref().map_or_default(|case| bench(loaded).excuse(&asked, case));
         let unexcused = case.as_ref().filter(|_| excuse.bug().is_none());
         let proposal = match unexcused {
@@ -100,7 +101,7 @@ impl Filing {
         }
         let own = self.schedule().file_name().unwrap_or_default().to_string_lossy().into_owned();
         if !bug.schedules.contains(&own) {
-            bug.set_schedules(&[&bug.schedules[..], std::slice::from_ref(&own)].concat())?;
+            bug.set_schedules(&[&bug.schedules[..], from_ref(&own)].concat())?;
         }
         let is_reopened = bug.state == State::Fixed;
         bug.set_state(State::Open)?;
@@ -127,7 +128,8 @@ impl Filing {
         let load = |path| schedules::load_with(session, path, Some(loaded.target), loaded.spec.as_ref()).ok();
         let Some(mut found) = self.as_found.as_ref().map(Path::new).and_then(load) else { return Ok(()) };
         let Some(case) = recorded_case(&mut found) else { return Ok(()) };
-        if bench(&mut found).excuse(&[bug.as_bug(loaded.target)], &case).bug().is_none() {
+        let known = bug.as_bug(loaded.target, from_ref(loaded));
+        if bench(&mut found).excuse(&[known], &case).bug().is_none() {
             let settings = found.setup.settings.clone();
             let near = explored(&mut found, &case, depth);
             let rules = bench(&mut found).propose(&case, near.as_slice(), &settings);

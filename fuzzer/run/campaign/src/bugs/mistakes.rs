@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 /// A warning for each mistake. They are no errors, because a change of the code may have removed a name.
 pub(crate) fn mistakes(file: &BugFile, corpus: &[Loaded<'_>]) -> Vec<String> {
     let own: Vec<&Loaded<'_>> = corpus.iter().filter(|entry| file.lists(&entry.path)).collect();
-    let Some(bug) = own.first().map(|entry| file.as_bug(entry.target)) else { return Vec::new() };
+    let Some(bug) = own.first().map(|entry| file.as_bug(entry.target, corpus)) else { return Vec::new() };
     let fails = |entry: &&Loaded<'_>| matches!(entry.file.header.expect, Expectation::Fail { .. });
     let path = file.path.display();
     match (file.state, own.iter().any(fails)) {

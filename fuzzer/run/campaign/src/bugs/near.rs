@@ -10,6 +10,7 @@ use misrule_world::{Choice, Violation};
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::path::Path;
+use std::slice::from_ref;
 
 /// What the neighbors of a schedule show after a fix.
 #[derive(Default, Serialize, Deserialize)]
@@ -34,7 +35,8 @@ impl SearchNear {
         let Self { schedule, bug, others } = self;
         let path = Path::new(&schedule);
         let mut loaded = schedules::load_with(session, path, None, None)?;
-        let others: Vec<Bug> = others.iter().map(|other| other.as_bug(loaded.target)).collect();
+        let others: Vec<Bug> =
+            others.iter().map(|other| other.as_bug(loaded.target, from_ref(&loaded))).collect();
         let choices = loaded.file.schedule.choices.clone();
         let mut bench = bench(&mut loaded);
         let Some(near) = bench.neighborhood(&choices) else { return Ok(Near::default()) };

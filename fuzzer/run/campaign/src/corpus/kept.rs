@@ -79,11 +79,11 @@ impl Corpus {
 
     /// The bugs that excuse failures. A bug whose schedules have all become guards does not, whatever its
     /// file says, so that nobody can forget to close it.
-    pub(crate) fn open_bugs(&self, target: &Target) -> Vec<Bug> {
+    pub(crate) fn open_bugs(&self, target: &Target, loaded: &[Loaded<'_>]) -> Vec<Bug> {
         // The schedules of a bug that is marked as fixed must not excuse by their similarity either.
         let as_bug = |bug: &BugFile| match bug.state {
-            State::Open => bug.as_bug(target),
-            State::Fixed => Bug { rules: Vec::new(), ..bug.as_bug(target) },
+            State::Open => bug.as_bug(target, loaded),
+            State::Fixed => Bug { rules: Vec::new(), ..bug.as_bug(target, loaded) },
         };
         self.bugs
             .iter()

@@ -271,7 +271,7 @@ pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     let Some(CampaignConfig {
         target,
         options,
-        corpus,
+        corpus: files,
         seeds,
         records_behavior,
         base,
@@ -286,8 +286,8 @@ pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     plan.search.seeds = seeds.into();
     plan.search.keeps_finds = true;
     plan.search.records_behavior = records_behavior;
-    plan.search.bugs = corpus.open_bugs(plan.target).into();
-    let corpus = corpus.load(plan.target)?;
+    let corpus = files.load(plan.target)?;
+    plan.search.bugs = files.open_bugs(plan.target, &corpus).into();
     let entries = corpus::entries(&corpus, &plan.deadline);
     let folder = Folder::existing(session, Path::new(&folder));
     let style = if is_colored { Style::Color } else { Style::Plain };

@@ -6,6 +6,7 @@ mod read;
 
 use crate::listing::entries_in;
 use crate::migrate;
+use crate::schedules::Loaded;
 use misrule_engine::bugs::{Bug, NEIGHBORS, Need, Rule};
 use misrule_host::exit::Error;
 use misrule_host::files::{read_text, rewrite, write};
@@ -115,12 +116,13 @@ impl BugFile {
         self.schedule_paths().any(|path| path.display().to_string() == shown)
     }
 
-    /// The bug as a search of `target` knows it.
-    pub fn as_bug(&self, target: &Target) -> Bug {
+    /// The bug as a search of `target` knows it. `opened` are schedules of the system under test.
+    pub fn as_bug(&self, target: &Target, opened: &[Loaded<'_>]) -> Bug {
+        let exists = |need: &Need| opened.iter().any(|it| need.exists_in(target, it.run.vocabulary()));
         let entries = self.schedule_paths().map(|path| path.display().to_string()).collect();
         let today = |rule: &Rule| Rule {
-            needs: migrate::needs(target, &rule.needs),
-            unless: migrate::needs(target, &rule.unless),
+            needs: migrate::needs(target, &rule.needs, exists),
+            unless: migrate::needs(target, &rule.unless, exists),
             ..rule.clone()
         };
         Bug { name: self.name.clone(), entries, rules: self.rules.iter().map(today).collect() }

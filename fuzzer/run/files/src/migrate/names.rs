@@ -1,5 +1,6 @@
 //! The settings of stored schedules and bugs, as they are today.
 
+use super::server_faults;
 use misrule_engine::bugs::Need;
 use misrule_host::migrate::spells;
 use misrule_world::{Header, Target};
@@ -25,12 +26,14 @@ pub fn settings(
     stored.into_iter().filter_map(|(name, value)| Some((setting(target, &name)?.to_owned(), value))).collect()
 }
 
-/// The `needs` or the `unless` of a bug's rule, as they are today.
-pub fn needs(target: &Target, stored: &[Need]) -> Vec<Need> {
+/// The `needs` or the `unless` of a bug's rule, as they are today. `exists` says whether the bug's system has
+/// such a step: a server may now have an operation of its own with the old name of a fault.
+pub fn needs(target: &Target, stored: &[Need], exists: impl Fn(&Need) -> bool) -> Vec<Need> {
     let today = |need: &Need| match need {
         Need::Setting { name, value } => {
             Some(Need::Setting { name: setting(target, name)?.to_owned(), value: value.clone() })
         }
+        Need::Step { .. } if target.is_of_servers() && !exists(need) => Some(server_faults::need(need)),
         other => Some(other.clone()),
     };
     stored.iter().filter_map(today).collect()

@@ -1,5 +1,16 @@
 //! The faults of servers as requests, draws and clogs, which is how formats before 6 spelled them.
 
+use misrule_engine::bugs::Need;
+
+/// The fault that a need names as a request, or else the same need. `keep` wrote those for an older schedule.
+pub(super) fn need(stored: &Need) -> Need {
+    match &*stored.to_string() {
+        "request kill" => Need::Fault("kill".to_owned()),
+        "request clock-ahead" | "request clock-back" => Need::Fault("clock-jump".to_owned()),
+        _ => stored.clone(),
+    }
+}
+
 /// The line in today's words, if it has such a fault. Its comment stays.
 pub(super) fn respelled(line: &str) -> Option<String> {
     let (choice, comment) = line.find(" #").map_or((line, ""), |at| line.split_at(at));
