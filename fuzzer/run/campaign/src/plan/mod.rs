@@ -375,7 +375,6 @@ impl<'a> Plan<'a> {
             "stop_after_steps": options.steps,
             "stop_after_seconds": options.time.map(|time| time.as_secs_f64()),
             "stop_after_failures": options.stop_after,
-            "stop_after_findings": options.stop_after,
             "until": options.until,
             "goal": options.goal,
             "stages": options.stages,
