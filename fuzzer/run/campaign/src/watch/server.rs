@@ -165,7 +165,8 @@ mod tests {
 
     #[test]
     fn pages_are_served_and_no_other_file() {
-        let folder = std::env::temp_dir().join(format!("misrule-server-{}", std::process::id()));
+        let directory = tempfile::tempdir().unwrap();
+        let folder = directory.path().to_owned();
         let failure = folder.join("failures/0001-safe-c605f74c");
         fs::create_dir_all(&failure).unwrap();
         fs::write(failure.join("failure.html"), "what broke").unwrap();
@@ -187,7 +188,6 @@ mod tests {
             assert!(answer.starts_with("HTTP/1.1 404 ") && !answer.contains("secret"), "{path}: {answer}");
         }
         assert!(get("/", "evil.example:9184").starts_with("HTTP/1.1 403 "));
-        fs::remove_dir_all(&folder).unwrap();
     }
 
     #[test]

@@ -4,26 +4,7 @@ use super::{Recorder, STATS, STATUS, read_samples, read_status};
 use crate::status::{FailureStatus, Sample, Status};
 use std::fs;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU32, Ordering};
-
-/// A directory of its own, removed at the end.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new() -> Self {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let number = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("misrule-records-{}-{number}", std::process::id()));
-        fs::create_dir_all(&path).unwrap();
-        Self(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
+use tempfile::TempDir;
 
 fn status(seconds: u32) -> Status {
     Status { seconds: f64::from(seconds), executions: 100 * u64::from(seconds), ..Status::default() }
@@ -31,8 +12,8 @@ fn status(seconds: u32) -> Status {
 
 /// The whole seconds of all samples in the directory, and the number of damaged lines.
 #[expect(clippy::cast_sign_loss, reason = "time does not go back here")]
-fn read(folder: &Folder) -> (Vec<u32>, usize) {
-    let read = read_samples(&folder.0).unwrap();
+fn read(folder: &TempDir) -> (Vec<u32>, usize) {
+    let read = read_samples(folder.path()).unwrap();
     (read.samples.iter().map(|sample| sample.seconds as u32).collect(), read.damaged)
 }
 
@@ -67,9 +48,9 @@ fn a_week_fits_into_two_megabytes() {
 
 #[test]
 fn a_resumed_campaign_goes_on_with_its_file() {
-    let folder = Folder::new();
+    let folder = TempDir::new().unwrap();
     for seconds in [0..5, 5..9] {
-        let mut recorder = Recorder::open(&folder.0).unwrap();
+        let mut recorder = Recorder::open(folder.path()).unwrap();
         for second in seconds.clone() {
             recorder.record(&status(second)).unwrap();
             recorder.record(&status(second)).unwrap();
@@ -78,15 +59,15 @@ fn a_resumed_campaign_goes_on_with_its_file() {
     }
     assert_eq!(read(&folder), ((0..9).collect(), 0));
     // Killed, and back at an earlier generation: what came after it did not happen.
-    Recorder::open(&folder.0).unwrap().record(&status(6)).unwrap();
+    Recorder::open(folder.path()).unwrap().record(&status(6)).unwrap();
     assert_eq!(read(&folder), ((0..7).collect(), 0));
-    assert_eq!(read_status(&folder.0).unwrap().0, status(6));
+    assert_eq!(read_status(folder.path()).unwrap().0, status(6));
 }
 
 #[test]
 fn each_failure_has_a_sample() {
-    let folder = Folder::new();
-    let mut recorder = Recorder::open(&folder.0).unwrap();
+    let folder = TempDir::new().unwrap();
+    let mut recorder = Recorder::open(folder.path()).unwrap();
     let mut status = status(1_000_000);
     for tenth in 0..5 {
         status.seconds += 0.1;
@@ -94,18 +75,18 @@ fn each_failure_has_a_sample() {
         recorder.record(&status).unwrap();
     }
     let failures: Vec<u64> =
-        read_samples(&folder.0).unwrap().samples.iter().map(|sample| sample.failures).collect();
+        read_samples(folder.path()).unwrap().samples.iter().map(|sample| sample.failures).collect();
     assert_eq!(failures, [1, 2, 3]);
 }
 
 #[test]
 fn damaged_lines_are_skipped_and_counted() {
-    let folder = Folder::new();
-    let mut recorder = Recorder::open(&folder.0).unwrap();
+    let folder = TempDir::new().unwrap();
+    let mut recorder = Recorder::open(folder.path()).unwrap();
     for second in 0..3 {
         recorder.record(&status(second)).unwrap();
     }
-    let path = folder.0.join(STATS);
+    let path = folder.path().join(STATS);
     let whole = fs::read(&path).unwrap();
     // A full disk has cut the last line: the next one must not be glued to it.
     fs::write(&path, &whole[..whole.len() - 9]).unwrap();
@@ -119,21 +100,21 @@ fn damaged_lines_are_skipped_and_counted() {
 
 #[test]
 fn any_mutation_is_read_without_a_panic() {
-    let folder = Folder::new();
-    let mut recorder = Recorder::open(&folder.0).unwrap();
+    let folder = TempDir::new().unwrap();
+    let mut recorder = Recorder::open(folder.path()).unwrap();
     for second in 0..4 {
         recorder.record(&status(second)).unwrap();
     }
     for name in [STATS, STATUS] {
-        let path = folder.0.join(name);
+        let path = folder.path().join(name);
         let whole = fs::read(&path).unwrap();
         for at in 0..whole.len() {
             let mut bytes = whole.clone();
             bytes[at] ^= 1 << (at % 8);
             fs::write(&path, &bytes).unwrap();
-            let read = read_samples(&folder.0).unwrap();
+            let read = read_samples(folder.path()).unwrap();
             assert!(read.samples.len() + read.damaged <= 5, "{read:?}");
-            if let Err(error) = read_status(&folder.0) {
+            if let Err(error) = read_status(folder.path()) {
                 assert!(error.to_string().contains(STATUS), "{error}");
             }
         }
@@ -143,8 +124,8 @@ fn any_mutation_is_read_without_a_panic() {
 
 #[test]
 fn a_missing_folder_is_named() {
-    let folder = Folder::new();
-    let gone = folder.0.join("gone");
+    let folder = TempDir::new().unwrap();
+    let gone = folder.path().join("gone");
     let error = Recorder::open(&gone).unwrap().record(&status(1)).unwrap_err().to_string();
     assert!(error.starts_with("cannot write ") && error.contains("gone"), "{error}");
     assert!(read_status(&gone).unwrap_err().to_string().starts_with("cannot read "));

@@ -1,29 +1,19 @@
-use super::{part, replace, rewrite, write, write_unsynced};
+use super::{replace, rewrite, write, write_unsynced};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
 /// A new directory that holds `file` with the text `old`.
-struct Directory(PathBuf);
-
-impl Directory {
-    fn new() -> (Self, PathBuf) {
-        let directory = part(&std::env::temp_dir().join("misrule-files"));
-        fs::create_dir(&directory).unwrap();
-        let file = directory.join("file");
-        fs::write(&file, "old").unwrap();
-        (Self(directory), file)
-    }
-
-    fn files(&self) -> usize {
-        fs::read_dir(&self.0).unwrap().count()
-    }
+fn with_file() -> (TempDir, PathBuf) {
+    let directory = TempDir::new().unwrap();
+    let file = directory.path().join("file");
+    fs::write(&file, "old").unwrap();
+    (directory, file)
 }
 
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
+fn files(directory: &TempDir) -> usize {
+    fs::read_dir(directory).unwrap().count()
 }
 
 fn text(path: &Path) -> String {
@@ -33,7 +23,7 @@ fn text(path: &Path) -> String {
 #[test]
 #[cfg(unix)]
 fn the_data_is_synced_before_the_rename_and_the_directory_after_it() {
-    let (_directory, path) = Directory::new();
+    let (_directory, path) = with_file();
     let mut syncs = Vec::new();
     let mut sync = |file: &fs::File| {
         let data = file.metadata()?;
@@ -46,14 +36,14 @@ fn the_data_is_synced_before_the_rename_and_the_directory_after_it() {
 
 #[test]
 fn a_failed_sync_keeps_the_old_file_and_leaves_no_other() {
-    let (directory, path) = Directory::new();
+    let (directory, path) = with_file();
     assert!(replace(&path, "new", &mut |_| Err(io::ErrorKind::StorageFull.into())).is_err());
-    assert_eq!((text(&path), directory.files()), ("old".to_owned(), 1));
+    assert_eq!((text(&path), files(&directory)), ("old".to_owned(), 1));
 }
 
 #[test]
 fn concurrent_writers_never_mix_their_texts() {
-    let (directory, path) = Directory::new();
+    let (directory, path) = with_file();
     let texts = ["a".repeat(50_000), "b".repeat(10), "c".repeat(9_000)];
     write(&path, &texts[0]).unwrap();
     std::thread::scope(|scope| {
@@ -66,16 +56,16 @@ fn concurrent_writers_never_mix_their_texts() {
             });
         }
     });
-    assert_eq!(directory.files(), 1);
+    assert_eq!(files(&directory), 1);
 }
 
 #[test]
 fn rewriting_keeps_links_and_permissions() {
     use std::os::unix::fs::{PermissionsExt, symlink};
 
-    let (directory, file) = Directory::new();
+    let (directory, file) = with_file();
     fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
-    let link = directory.0.join("link");
+    let link = directory.path().join("link");
     symlink(&file, &link).unwrap();
     rewrite(&link, "new").unwrap();
     assert!(link.is_symlink());

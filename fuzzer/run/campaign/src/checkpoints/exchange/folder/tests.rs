@@ -1,40 +1,40 @@
 use super::*;
-use crate::checkpoints::exchange::suite::{Scratch, behaves};
+use crate::checkpoints::exchange::suite::{behaves, scratch};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::process::Command;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 #[test]
 fn a_folder_behaves() {
-    let scratch = Scratch::new();
-    behaves(&mut Folder::open(&scratch.0.join("made/when/missing")).unwrap());
+    let scratch = scratch();
+    behaves(&mut Folder::open(&scratch.path().join("made/when/missing")).unwrap());
 }
 
 #[test]
 fn one_process_uses_a_folder_and_the_next_finds_its_values() {
-    let scratch = Scratch::new();
-    let mut first = Folder::open(&scratch.0).unwrap();
+    let scratch = scratch();
+    let mut first = Folder::open(scratch.path()).unwrap();
     first.put("results-1", "0", b"kept").unwrap();
-    let Err(error) = Folder::open(&scratch.0) else { panic!("two have it") };
+    let Err(error) = Folder::open(scratch.path()) else { panic!("two have it") };
     let wanted = format!("is in use by another misrule (process {})", std::process::id());
     assert!(error.text.contains(&wanted), "{error}");
     drop(first);
-    assert_eq!(Folder::open(&scratch.0).unwrap().get("results-1", "0"), Ok(Some(b"kept".to_vec())));
+    assert_eq!(Folder::open(scratch.path()).unwrap().get("results-1", "0"), Ok(Some(b"kept".to_vec())));
 }
 
 #[test]
 fn what_a_killed_process_left_behind_is_removed_and_harms_no_value() {
-    let scratch = Scratch::new();
-    let mut folder = Folder::open(&scratch.0).unwrap();
+    let scratch = scratch();
+    let mut folder = Folder::open(scratch.path()).unwrap();
     folder.put("results-1", "0", b"kept").unwrap();
     drop(folder);
     // Killed between giving the value its name and taking the temporary one away, and while it removed a
     // group.
-    let unfinished = scratch.0.join(UNFINISHED);
-    fs::hard_link(scratch.0.join("results-1/0"), unfinished.join("value")).unwrap();
+    let unfinished = scratch.path().join(UNFINISHED);
+    fs::hard_link(scratch.path().join("results-1/0"), unfinished.join("value")).unwrap();
     fs::create_dir(unfinished.join("results-0")).unwrap();
     fs::write(unfinished.join("results-0/3"), "rest").unwrap();
-    let mut folder = Folder::open(&scratch.0).unwrap();
+    let mut folder = Folder::open(scratch.path()).unwrap();
     assert!(!unfinished.exists());
     assert_eq!(folder.put("results-1", "1", b"new"), Ok(Put::First));
     assert_eq!(folder.get("results-1", "0"), Ok(Some(b"kept".to_vec())));
@@ -42,16 +42,16 @@ fn what_a_killed_process_left_behind_is_removed_and_harms_no_value() {
 
 #[test]
 fn a_file_in_the_place_of_a_group_is_moved_away() {
-    let scratch = Scratch::new();
-    let mut folder = Folder::open(&scratch.0).unwrap();
+    let scratch = scratch();
+    let mut folder = Folder::open(scratch.path()).unwrap();
     for group in ["listed", "read"] {
-        fs::write(scratch.0.join(group), "foreign").unwrap();
+        fs::write(scratch.path().join(group), "foreign").unwrap();
     }
     assert!(folder.names("listed").unwrap_err().text.contains("listed is damaged"));
     assert!(folder.get("read", "0").unwrap_err().text.contains("read is damaged"));
     for group in ["listed", "read"] {
         assert_eq!(folder.put(group, "0", b"value"), Ok(Put::First));
-        assert_eq!(fs::read(scratch.0.join(group).with_extension("damaged-1")).unwrap(), b"foreign");
+        assert_eq!(fs::read(scratch.path().join(group).with_extension("damaged-1")).unwrap(), b"foreign");
     }
 }
 
@@ -83,14 +83,14 @@ fn damage(path: &Path, dice: u64) {
 
 #[test]
 fn damaged_files_are_named_and_can_be_put_again() {
-    let scratch = Scratch::new();
-    let mut folder = Folder::open(&scratch.0).unwrap();
+    let scratch = scratch();
+    let mut folder = Folder::open(scratch.path()).unwrap();
     let mut named = 0;
     for number in 0..1_000_u64 {
         let dice = xxh3_64_with_seed(b"damage", number);
         let value = vec![number as u8; (dice >> 32) as usize % 2_000];
         let name = (number % 20).to_string();
-        let path = scratch.0.join("results-1").join(&name);
+        let path = scratch.path().join("results-1").join(&name);
         let _ = fs::remove_file(&path);
         assert_eq!(folder.put("results-1", &name, &value), Ok(Put::First));
         damage(&path, dice);
@@ -118,13 +118,13 @@ fn damaged_files_are_named_and_can_be_put_again() {
 fn a_full_disk_loses_nothing() {
     const FOLDER: &str = "MISRULE_TEST_FULL_DISK";
     let Some(path) = std::env::var_os(FOLDER) else {
-        let scratch = Scratch::new();
+        let scratch = scratch();
         let test = concat!(module_path!(), "::a_full_disk_loses_nothing").split_once("::").unwrap().1;
         let limited = Command::new("sh")
             .args(["-c", "trap '' XFSZ; ulimit -f 16; exec \"$0\" --exact \"$1\""])
             .arg(std::env::current_exe().unwrap())
             .arg(test)
-            .env(FOLDER, &scratch.0)
+            .env(FOLDER, scratch.path())
             .output()
             .unwrap();
         let output = String::from_utf8_lossy(&limited.stdout);

@@ -107,8 +107,7 @@ impl Redis {
     fn open(&mut self, start: Instant) -> RedisResult<Connection> {
         self.tried = start;
         let connection = self.client.get_connection_with_timeout(self.timeout)?;
-        connection.set_read_timeout(Some(self.timeout))?;
-        connection.set_write_timeout(Some(self.timeout))?;
+        set_timeout(&connection, self.timeout)?;
         Ok(connection)
     }
 
@@ -207,13 +206,13 @@ impl Exchange for Redis {
 
     fn wait_at_most(&mut self, time: Duration) {
         self.timeout = time;
-        self.connection = self.connection.take().filter(|connection| {
-            connection
-                .set_read_timeout(Some(time))
-                .and_then(|()| connection.set_write_timeout(Some(time)))
-                .is_ok()
-        });
+        self.connection.take_if(|connection| set_timeout(connection, time).is_err());
     }
+}
+
+fn set_timeout(connection: &Connection, time: Duration) -> RedisResult<()> {
+    connection.set_read_timeout(Some(time))?;
+    connection.set_write_timeout(Some(time))
 }
 
 /// The server and the name of the campaign. No message repeats a part of the address: in a wrong one, the

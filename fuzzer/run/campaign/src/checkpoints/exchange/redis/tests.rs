@@ -1,23 +1,24 @@
 use super::*;
-use crate::checkpoints::exchange::suite::{Scratch, behaves};
+use crate::checkpoints::exchange::suite::{behaves, scratch};
 use rustix::process::{Pid, Signal, kill_process};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
+use tempfile::TempDir;
 
 /// A server of one test, which keeps nothing when it ends.
 struct Server {
     process: Child,
     port: u16,
     arguments: Vec<String>,
-    folder: Scratch,
+    folder: TempDir,
 }
 
 impl Server {
     /// Starts one on a free port.
     fn start(arguments: &[&str]) -> Self {
         let arguments: Vec<String> = arguments.iter().map(|&argument| argument.to_owned()).collect();
-        let folder = Scratch::new();
+        let folder = scratch();
         for _ in 0..10 {
             let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
             // Another process may have taken the port since.
@@ -59,10 +60,10 @@ impl Drop for Server {
 }
 
 /// A server that accepts connections, or `None` if it has ended at once.
-fn run(port: u16, arguments: &[String], folder: &Scratch) -> std::io::Result<Option<Child>> {
+fn run(port: u16, arguments: &[String], folder: &TempDir) -> std::io::Result<Option<Child>> {
     let mut process = Command::new("redis-server")
         .args(["--bind", "127.0.0.1", "--save", "", "--port", &port.to_string(), "--dir"])
-        .arg(&folder.0)
+        .arg(folder.path())
         .args(arguments)
         .stdout(Stdio::piped())
         .spawn()?;
@@ -72,11 +73,6 @@ fn run(port: u16, arguments: &[String], folder: &Scratch) -> std::io::Result<Opt
     }
     process.wait()?;
     Ok(None)
-}
-
-/// Does not wait until the next connection is due.
-fn hurry(redis: &mut Redis) {
-    redis.lost = None;
 }
 
 fn error<T>(result: Result<T, ExchangeError>) -> String {
@@ -142,7 +138,7 @@ fn a_killed_server_is_used_again_when_it_is_back_and_empty() {
         server.kill();
         assert!(error(call.join().unwrap()).starts_with("no connection to Redis at 127.0.0.1:"));
     });
-    hurry(&mut redis);
+    redis.retry();
     let refused = error(redis.names("results-1"));
     assert!(refused.contains("refused"), "{refused}");
 
@@ -151,7 +147,7 @@ fn a_killed_server_is_used_again_when_it_is_back_and_empty() {
     let (until, _) = redis.lost.as_mut().unwrap();
     *until += Duration::from_hours(1);
     assert_eq!(error(redis.names("results-1")), refused);
-    hurry(&mut redis);
+    redis.retry();
     assert_eq!(redis.names("results-1"), Ok(BTreeSet::new()));
     assert_eq!(redis.put("results-1", "0", b"value"), Ok(Put::First));
 }
@@ -163,10 +159,7 @@ fn a_frozen_server_fails_calls_and_is_used_again() {
     let mut supervisors = [server.connect(), server.connect()];
     for redis in &mut supervisors {
         // Short, since the test waits for it; everything that must succeed has the usual time.
-        redis.timeout = Duration::from_millis(50);
-        let connection = redis.connection.as_ref().unwrap();
-        connection.set_read_timeout(Some(redis.timeout)).unwrap();
-        connection.set_write_timeout(Some(redis.timeout)).unwrap();
+        redis.wait_at_most(Duration::from_millis(50));
     }
     server.signal(Signal::STOP);
     // One waits for the answer, the other until the value is sent, and then both for a new connection.
@@ -174,7 +167,7 @@ fn a_frozen_server_fails_calls_and_is_used_again() {
         for _ in 0..2 {
             let error = error(redis.put("results-1", "0", &vec![7; size]));
             assert!(error.ends_with("does not answer within 50ms"), "{error}");
-            hurry(redis);
+            redis.retry();
         }
     }
     server.signal(Signal::CONT);
