@@ -98,15 +98,8 @@ impl Shortened {
         let mode = Mode { seed, watch: self.watch, if_disabled: IfDisabled::Skip };
         let mut history = History(Vec::new());
         let run = &mut *self.run;
-        execute(
-            run,
-            mode,
-            &self.minimized.choices,
-            None,
-            &mut history,
-            &mut Report::default(),
-            &mut Execution::default(),
-        );
+        let choices = &self.minimized.choices;
+        execute(run, mode, choices, None, &mut history, &mut Report::default(), &mut Execution::default());
         let comment = |(stage, step): (usize, usize)| {
             let place = if step == 0 { CommentPlace::OwnLine } else { CommentPlace::SameLine };
             let text = scenario.text(stage).replace(char::is_control, " ");

@@ -1,11 +1,12 @@
 //! A small HTTP server for people and programs on the same machine. It answers one request per connection.
 
+use misrule_host::clock::{Stopwatch, pause};
 use misrule_protocols::{ParseError, http1};
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// How long a client may take to send its request, and again to read the response.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -87,7 +88,7 @@ fn listen(listener: &TcpListener, answer: &Arc<impl Fn(Request) -> Response + Se
     loop {
         let Ok((stream, _)) = listener.accept() else {
             // The usual cause is too many open files, which takes a while to change.
-            pause();
+            pause(Duration::from_millis(100));
             continue;
         };
         // The reference count is one for each connection, plus one for this thread.
@@ -97,11 +98,6 @@ fn listen(listener: &TcpListener, answer: &Arc<impl Fn(Request) -> Response + Se
             let _ = thread::Builder::new().spawn(move || handle_connection(stream, &*answer));
         }
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "between two attempts to accept a connection")]
-fn pause() {
-    thread::sleep(Duration::from_millis(100));
 }
 
 fn handle_connection(mut stream: TcpStream, answer: &impl Fn(Request) -> Response) -> io::Result<()> {
@@ -116,12 +112,9 @@ fn handle_connection(mut stream: TcpStream, answer: &impl Fn(Request) -> Respons
 }
 
 /// Reads one request, within [`TIMEOUT`] and [`REQUEST_MAX`].
-#[expect(
-    clippy::disallowed_methods,
-    reason = "a client that sends a byte a second must not hold a thread for long"
-)]
 fn read(stream: &mut TcpStream) -> io::Result<Request> {
-    let start = Instant::now();
+    // A client that sends a byte a second must not hold a thread for long.
+    let start = Stopwatch::start();
     let mut bytes = Vec::new();
     let mut buffer = [0; 1 << 10];
     loop {

@@ -4,14 +4,14 @@ use super::frame::{Kind, read_frame, write_frame};
 use super::protocol::ARGUMENT;
 use crate::watch::log;
 use crossbeam_channel::{Receiver, Select, unbounded};
-use misrule_host::clock::{pause, time_waited_by};
+use misrule_host::clock::{Stopwatch, pause, time_waited_by};
 use std::io::{self, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::thread;
+use std::time::Duration;
 
 /// How many of the last bytes of a worker's standard error are kept.
 const ERRORS_KEPT: usize = 4_096;
@@ -51,16 +51,6 @@ pub(super) enum ExitCause {
     Silent,
 }
 
-#[expect(clippy::disallowed_methods, reason = "a worker that hangs is told by the clock alone")]
-fn now() -> Instant {
-    Instant::now()
-}
-
-/// Starts a thread of the supervisor, which runs no execution.
-fn listen(reader: impl FnOnce() + Send + 'static) -> io::Result<JoinHandle<()>> {
-    thread::Builder::new().spawn(reader)
-}
-
 /// The worker processes, by slot.
 pub(super) struct Processes {
     program: PathBuf,
@@ -76,7 +66,7 @@ struct Worker {
     stdin: ChildStdin,
     /// Its output. The channel closes once the process has ended.
     frames: Receiver<Frame>,
-    last_frame: Instant,
+    last_frame: Stopwatch,
     /// The worker's total wait for a processor at the time of `last_frame`.
     waited: Duration,
     busy: bool,
@@ -117,8 +107,8 @@ impl Processes {
 
     /// The next event, or `None` if there is none for this long.
     pub(super) fn next(&mut self, wait: Duration) -> Option<(usize, Event)> {
-        let until = now() + wait;
-        while let Some((slot, frame)) = self.receive(until) {
+        let since = Stopwatch::start();
+        while let Some((slot, frame)) = self.receive(wait.saturating_sub(since.elapsed())) {
             if let Some(event) = self.take(slot, frame) {
                 return Some(event);
             }
@@ -129,7 +119,7 @@ impl Processes {
     }
 
     /// Waits for a frame of any worker, or for the end of its output. Without workers it waits all the same.
-    fn receive(&self, until: Instant) -> Option<(usize, Option<Frame>)> {
+    fn receive(&self, wait: Duration) -> Option<(usize, Option<Frame>)> {
         let slots = self.workers.iter().enumerate();
         let running: Vec<_> =
             slots.filter_map(|(slot, worker)| Some((slot, &worker.as_ref()?.frames))).collect();
@@ -137,7 +127,7 @@ impl Processes {
         for (_, frames) in &running {
             select.recv(frames);
         }
-        let ready = select.select_deadline(until).ok()?;
+        let ready = select.select_timeout(wait).ok()?;
         let (slot, frames) = running[ready.index()];
         Some((slot, ready.recv(frames).ok()))
     }
@@ -233,7 +223,7 @@ impl Processes {
         let (sender, frames) = unbounded();
         let errors = Arc::default();
         let kept: Arc<Mutex<Vec<u8>>> = Arc::clone(&errors);
-        let listener = listen(move || {
+        let listener = thread::Builder::new().spawn(move || {
             let mut buffer = [0; 1_024];
             while let Ok(length @ 1..) = stderr.read(&mut buffer) {
                 let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
@@ -243,7 +233,7 @@ impl Processes {
             }
         });
         let listening = listener.and_then(|listener| {
-            listen(move || {
+            thread::Builder::new().spawn(move || {
                 while read_frame(&mut stdout).is_ok_and(|frame| sender.send(frame).is_ok()) {}
                 // Read standard error to its end first, because it explains the worker's death.
                 let _ = listener.join();
@@ -261,7 +251,7 @@ impl Processes {
             child,
             stdin,
             frames,
-            last_frame: now(),
+            last_frame: Stopwatch::start(),
             waited: Duration::ZERO,
             busy: false,
             is_ready: false,
@@ -285,7 +275,7 @@ impl Worker {
     }
 
     fn reset_silence(&mut self) {
-        self.last_frame = now();
+        self.last_frame = Stopwatch::start();
         self.waited = time_waited_by(self.child.id());
     }
 }
@@ -295,9 +285,9 @@ impl Drop for Processes {
         // An idle worker ends by itself once its input is closed.
         let closed: Vec<_> =
             self.workers.drain(..).flatten().map(|worker| (worker.child, worker.busy)).collect();
-        let until = now() + ENDS_WITHIN;
+        let since = Stopwatch::start();
         for (mut child, is_busy) in closed {
-            while !is_busy && now() < until && matches!(child.try_wait(), Ok(None)) {
+            while !is_busy && since.elapsed() < ENDS_WITHIN && matches!(child.try_wait(), Ok(None)) {
                 pause(Duration::from_millis(1));
             }
             let _ = child.kill();

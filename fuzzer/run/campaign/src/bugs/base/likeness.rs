@@ -14,32 +14,20 @@ use std::collections::BTreeSet;
 pub(super) fn is_alike(failure: &Failure, own: &Vocabulary, repair: &str) -> Result<bool, String> {
     let parsed = parse_header(repair).and_then(|(header, body)| parse_foreign(header, body, own));
     let (file, written) = parsed.map_err(|error| format!("its repair cannot be read: {error}"))?;
-    Ok(are_alike(&failure.minimized, failure.minimal, own, &file.schedule.choices, &written))
-}
-
-fn are_alike(
-    ours: &[Choice],
-    is_minimal: bool,
-    own: &Vocabulary,
-    theirs: &[Choice],
-    written: &Vocabulary,
-) -> bool {
+    let (ours, theirs) = (&failure.minimized, &file.schedule.choices);
     let causes = |choices: &[Choice]| -> BTreeSet<Need> {
-        choices
-            .iter()
-            .filter_map(|choice| Need::of(*choice, own))
-            .filter(|it| !it.is_protocol_step())
-            .collect()
+        let needs = choices.iter().filter_map(|choice| Need::of(*choice, own));
+        needs.filter(|it| !it.is_protocol_step()).collect()
     };
-    let has_renamed = |choice: &Choice| Need::of(*choice, own) != Need::of(*choice, written);
+    let has_renamed = |choice: &Choice| Need::of(*choice, own) != Need::of(*choice, &written);
     let lacks_renamed = theirs.iter().any(|it| matches!(it, Choice::Request { .. }) && has_renamed(it));
     let (our_causes, their_causes) = (causes(ours), causes(theirs));
     // Only a minimal schedule is known to need all that it has.
-    let has_same_causes = if is_minimal && !lacks_renamed {
+    let has_same_causes = if failure.minimal && !lacks_renamed {
         our_causes == their_causes
     } else {
         their_causes.is_subset(&our_causes)
     };
     let end = |choices: &[Choice]| choices.last().map(|last| (last.kind(), Need::of(*last, own)));
-    has_same_causes && (end(ours) == end(theirs) || theirs.last().is_some_and(has_renamed))
+    Ok(has_same_causes && (end(ours) == end(theirs) || theirs.last().is_some_and(has_renamed)))
 }

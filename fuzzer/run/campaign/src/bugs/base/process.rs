@@ -1,6 +1,6 @@
 //! Starts the commands of the base build, and reads their answers.
 
-use misrule_host::clock::Stopwatch;
+use misrule_host::clock::{Stopwatch, pause};
 use misrule_host::{interrupt, project};
 use misrule_search::Effort;
 use serde::{Deserialize, Serialize};
@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -41,21 +41,11 @@ struct Regress {
     results: [Answer; 1],
 }
 
-/// A command that has ended.
-struct Ended {
-    status: ExitStatus,
-    out: Vec<u8>,
-    err: Vec<u8>,
-}
-
-impl Ended {
-    /// Why it gave no answer.
-    fn problem(&self) -> String {
-        let err = String::from_utf8_lossy(&self.err);
-        match err.lines().rfind(|line| !line.trim().is_empty()) {
-            Some(line) => format!("{:.300}", line.strip_prefix("error: ").unwrap_or(line)),
-            None => format!("it does not answer as a program of misrule does ({})", self.status),
-        }
+/// Why a command gave no answer.
+fn problem(ended: &Output) -> String {
+    match String::from_utf8_lossy(&ended.stderr).lines().rfind(|line| !line.trim().is_empty()) {
+        Some(line) => format!("{:.300}", line.strip_prefix("error: ").unwrap_or(line)),
+        None => format!("it does not answer as a program of misrule does ({})", ended.status),
     }
 }
 
@@ -68,8 +58,8 @@ impl Runner {
     pub(super) fn check(&self, target: &str) -> Result<(), String> {
         let run = || self.run(TempDir::new()?.path(), &["list", target, "--json"], &mut || true);
         let ended = run().map_err(|error| error.to_string())?;
-        let is_json = serde_json::from_slice::<serde_json::Value>(&ended.out).is_ok();
-        if ended.status.success() && is_json { Ok(()) } else { Err(ended.problem()) }
+        let is_json = serde_json::from_slice::<serde_json::Value>(&ended.stdout).is_ok();
+        if ended.status.success() && is_json { Ok(()) } else { Err(problem(&ended)) }
     }
 
     /// Lets the base replay a schedule, and fit it to its own code.
@@ -93,7 +83,7 @@ impl Runner {
         });
         let ended = self.run(scratch.path(), &arguments, goes_on).map_err(|error| error.to_string())?;
         let Regress { results: [answer] } =
-            serde_json::from_slice(&ended.out).map_err(|_| ended.problem())?;
+            serde_json::from_slice(&ended.stdout).map_err(|_| problem(&ended))?;
         Ok(Answer {
             text: answer.text.replace(&*path, "the schedule"),
             schedule: fs::read_to_string(&file).map_err(|error| error.to_string())?,
@@ -103,13 +93,12 @@ impl Runner {
 
     /// Runs the program to its end. Its output goes to files in `scratch`, because nobody reads a pipe while
     /// this waits.
-    #[expect(clippy::disallowed_methods, reason = "the base is another process, outside any execution")]
     fn run(
         &self,
         scratch: &Path,
         arguments: &[&str],
         goes_on: &mut dyn FnMut() -> bool,
-    ) -> io::Result<Ended> {
+    ) -> io::Result<Output> {
         let [out, err] = ["out", "err"].map(|name| scratch.join(name));
         let mut command = Command::new(&self.program);
         command.args(arguments).current_dir(&self.directory).stdin(Stdio::null());
@@ -119,14 +108,14 @@ impl Runner {
         let since = Stopwatch::start();
         loop {
             if let Some(status) = child.try_wait()? {
-                return Ok(Ended { status, out: fs::read(out)?, err: fs::read(err)? });
+                return Ok(Output { status, stdout: fs::read(out)?, stderr: fs::read(err)? });
             }
             if interrupt::requested() || since.elapsed() > WAIT_MAX || !goes_on() {
                 child.kill()?;
                 child.wait()?;
                 return Err(io::Error::other("it was stopped before it answered"));
             }
-            std::thread::sleep(POLL_EVERY);
+            pause(POLL_EVERY);
         }
     }
 }

@@ -107,6 +107,11 @@ pub struct Tested {
 }
 
 impl Tested {
+    fn new(path: &Path, outcome: Outcome, text: String, seconds: f64) -> Self {
+        let file = path.display().to_string();
+        Self { file, outcome, text, seconds, error: None, diff: None, ran: Ran::default(), has_died: false }
+    }
+
     /// The result after a repair has failed. That comes first, since the user knows that the file is broken.
     pub(crate) fn unrepaired(&self, why: &str) -> Self {
         let start = format!("{}: ", self.file);
@@ -171,16 +176,7 @@ pub(crate) fn test(
     if let Some(how) = server.filter(|how| how.described.is_ok() && !text.is_empty()) {
         text = format!("{text}. {}", ran.in_words(how));
     }
-    Ok(Tested {
-        file: path.display().to_string(),
-        outcome,
-        text,
-        seconds: watch.elapsed().as_secs_f64(),
-        error: ended_in,
-        diff: None,
-        ran,
-        has_died: false,
-    })
+    Ok(Tested { error: ended_in, ran, ..Tested::new(path, outcome, text, watch.elapsed().as_secs_f64()) })
 }
 
 /// The outcome of a replay. With `update`, rewrites the header if the bug is fixed, or if the schedule
@@ -259,23 +255,13 @@ pub(crate) fn died(session: &Session<'_>, path: &Path, violation: &Violation, se
         Ok(expect) => failing(&file, &expect, violation),
         Err(error) => (Outcome::Unreadable, error.to_string()),
     };
-    Tested { file, outcome, text, seconds, error: None, diff: None, ran: Ran::default(), has_died: true }
+    Tested { has_died: true, ..Tested::new(path, outcome, text, seconds) }
 }
 
 /// The result for a schedule whose nodes are processes and kept their worker waiting for too long.
 pub(crate) fn too_slow(path: &Path, seconds: f64) -> Tested {
-    let file = path.display().to_string();
-    let text = format!("{file}: inconclusive: a step took too long for --hang-after");
-    Tested {
-        file,
-        outcome: Outcome::Unknown,
-        text,
-        seconds,
-        error: None,
-        diff: None,
-        ran: Ran::default(),
-        has_died: true,
-    }
+    let text = format!("{}: inconclusive: a step took too long for --hang-after", path.display());
+    Tested { has_died: true, ..Tested::new(path, Outcome::Unknown, text, seconds) }
 }
 
 fn compare_with_header(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {

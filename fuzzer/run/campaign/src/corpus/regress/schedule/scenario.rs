@@ -22,7 +22,7 @@ use misrule_host::files::{quoted, rewrite};
 use misrule_host::project;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
-use misrule_search::{Campaign, CampaignError, Entry, Observer, Progress, Snapshots, Tasks, Work};
+use misrule_search::{Campaign, Entry, Observer, Progress, Snapshots, Tasks, Work};
 use misrule_world::{Expectation, ScheduleFile, Violation};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -210,7 +210,7 @@ impl Staging<'_, '_> {
         let mut snapshots = Snapshots::default();
         while let Some(work) = tasks.next_work() {
             let job = tasks.job(work).ok_or_else(|| Error::Internal("a job is unknown".to_owned()))?;
-            let done = job.run(&campaign, &mut snapshots, &mut limit).map_err(as_error)?;
+            let done = job.run(&campaign, &mut snapshots, &mut limit)?;
             tasks.put(work, done, limit.since.elapsed());
             let has_enough = || {
                 let outcome = tasks.outcome(false);
@@ -257,12 +257,4 @@ impl Staging<'_, '_> {
 
 fn is_among(violation: &Violation, recorded: &[Expectation]) -> bool {
     recorded.iter().any(|expect| failing("", expect, violation).0 == Outcome::Fails)
-}
-
-fn as_error(error: CampaignError) -> Error {
-    match error {
-        CampaignError::Mapping(text) | CampaignError::Execution(text, _) => Error::Input(text),
-        CampaignError::Machine(cause) => Error::Write(cause),
-        other => other.into(),
-    }
 }

@@ -4,14 +4,14 @@ use super::prune::without_needless_steps;
 use super::states::{Recorder, States};
 use super::wanted::Wanted;
 use misrule_engine::{
-    Budget, Candidate, Execution, FULL, Fingerprint, Fitness, IfDisabled, Mode, Nearby, PLAIN, Script,
-    Unwatched, execute, minimize,
+    Attempts, Budget, Candidate, Execution, FULL, Fingerprint, Fitness, IfDisabled, Mode, Nearby, PLAIN,
+    Script, execute_explicit, minimize,
 };
-use misrule_files::resolve;
+use misrule_files::resolve::{self, ModelLenses::LastResort};
 use misrule_files::schedules::Loaded;
 use misrule_host::clock::Stopwatch;
 use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
-use misrule_world::{Choice, Report, Setup, Violation, Watch};
+use misrule_world::{Choice, Setup, Violation, Watch};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -180,15 +180,7 @@ impl Search<'_, '_> {
         let mut outcome = |choices: &[Choice]| {
             alive();
             let mut execution = Execution::default();
-            execute(
-                &mut *loaded.run,
-                mode,
-                choices,
-                None,
-                &mut Unwatched,
-                &mut Report::default(),
-                &mut execution,
-            );
+            execute_explicit(&mut *loaded.run, mode, choices, &mut execution);
             let passes = execution.violation.is_none() && execution.choices == choices;
             passes.then(|| execution.recovery.map(|recovered| recovered.end))
         };
@@ -236,14 +228,7 @@ impl Search<'_, '_> {
             seeds: [Seed { draws: file.header.seed, script: self.script.clone(), ..Seed::default() }].into(),
             ..misrule_search::Options::default()
         };
-        let lenses = resolve::lenses(
-            target,
-            &setup.settings,
-            None,
-            &options.guidance,
-            resolve::ModelLenses::LastResort,
-        )
-        .ok()?;
+        let lenses = resolve::lenses(target, &setup.settings, None, &options.guidance, LastResort).ok()?;
         let campaign =
             Campaign { target, setup: &Setup { lenses, ..setup.clone() }, options: &options, corpus: &[] };
         let mut tasks = Tasks::new(campaign);
@@ -270,19 +255,13 @@ impl Search<'_, '_> {
         let Some(fingerprint) = repair.violation.as_ref().map(Fingerprint::of) else { return repair };
         let since = Stopwatch::start();
         let Self { loaded, alive, time, .. } = self;
+        let mut goes_on = |_: &Attempts<'_>| {
+            alive();
+            since.elapsed() < *time
+        };
+        let run = &mut *loaded.run;
         let shorter = [PLAIN, FULL].into_iter().find_map(|watch| {
-            minimize(
-                &mut *loaded.run,
-                repair.seed,
-                watch,
-                &repair.choices,
-                fingerprint,
-                Budget::default(),
-                &mut |_| {
-                    alive();
-                    since.elapsed() < *time
-                },
-            )
+            minimize(run, repair.seed, watch, &repair.choices, fingerprint, Budget::default(), &mut goes_on)
         });
         match shorter.filter(|shorter| shorter.choices.len() < repair.choices.len()) {
             Some(shorter) => Repair { choices: shorter.choices, ..repair },

@@ -2,7 +2,7 @@
 //! reach.
 
 use misrule_engine::{Execution, IfDisabled, Mode, Watcher, execute};
-use misrule_files::resolve;
+use misrule_files::resolve::{self, ModelLenses::Preferred};
 use misrule_files::schedules::{Loaded, noted};
 use misrule_models::{has_model_lens, stable_hash};
 use misrule_search::{SIGNALS, STRATEGIES};
@@ -104,8 +104,9 @@ impl Recorder {
         let choices =
             choices.split(|choice| matches!(choice, Choice::Recover { .. })).next().unwrap_or_default();
         let mut states = States { lens: self.lens.clone(), hashes: BTreeSet::new() };
+        let run = &mut *self.run;
         execute(
-            &mut *self.run,
+            run,
             self.mode,
             choices,
             None,
@@ -118,14 +119,7 @@ impl Recorder {
 }
 
 fn lenses(loaded: &Loaded<'_>, named: Option<&str>) -> Option<Vec<String>> {
-    resolve::lenses(
-        loaded.target,
-        &loaded.setup.settings,
-        named,
-        STRATEGIES[0].name,
-        resolve::ModelLenses::Preferred,
-    )
-    .ok()
+    resolve::lenses(loaded.target, &loaded.setup.settings, named, STRATEGIES[0].name, Preferred).ok()
 }
 
 impl Watcher for States {

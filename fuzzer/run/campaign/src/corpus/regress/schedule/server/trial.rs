@@ -34,15 +34,8 @@ impl Trial {
         let mode = Mode { seed, watch: FULL, if_disabled: IfDisabled::Skip };
         let mut counter = Counter::new(alive);
         let mut execution = Execution::default();
-        execute(
-            &mut *loaded.run,
-            mode,
-            choices,
-            chooser,
-            &mut counter,
-            &mut Report::default(),
-            &mut execution,
-        );
+        let run = &mut *loaded.run;
+        execute(run, mode, choices, chooser, &mut counter, &mut Report::default(), &mut execution);
         execution.violation.iter().try_for_each(|it| spec::evaluated(loaded.spec.as_ref(), it))?;
         Ok(Self { seed, execution, service: counter.service })
     }
