@@ -1,4 +1,4 @@
-//! An experiment says before it starts if its budget cannot tell the arms apart.
+//! An experiment says before it starts if its budget is too small.
 
 use super::write;
 use crate::common::{Folder, json, text};
@@ -36,6 +36,6 @@ fn a_time_that_ends_before_the_default_is_guided_gets_a_longer_one() {
     let folder = Folder::new("budget-of-target");
     let short = warnings(&folder, "raft --lens predicates --time 1500ms");
     assert!(short[0].contains("`default` is hardly guided in its first 100,000 steps"), "{short:?}");
-    assert!(short[0].contains("; give --time "), "{short:?}");
+    assert!(short[0].contains("; give at least --time "), "{short:?}");
     assert_eq!(warnings(&folder, "raft --lens predicates --time 2h"), [""; 0]);
 }

@@ -1,9 +1,11 @@
-//! Says before an experiment starts if its budget cannot tell the arms apart, and what budget could.
+//! Says before an experiment starts if its budget is too small, and what budget would do.
+//!
+//! A small budget can still show a clear lead, so no warning predicts the verdict.
 
 use super::design::Shares;
 use super::probe::Resolved;
 use crate::experiment::row::AT_ONCE;
-use crate::experiment::{Budget, Cell, Experiment};
+use crate::experiment::{Budget, Bug, Cell, Experiment};
 use crate::report::campaigns_min;
 use misrule_campaign::{Options, plan::preview};
 use misrule_host::session::Session;
@@ -27,14 +29,14 @@ enum Start {
     Executions(u64),
 }
 
-/// An arm whose campaigns end too early.
-struct TooShort<'a> {
-    cell: Cell<'a>,
-    start: Start,
+/// A reason why the campaigns of a bug end too early.
+struct TooShort {
+    why: String,
     suggested: Budget,
 }
 
-/// One sentence for each reason. `shares` is there if `--time` has set the budget.
+/// At most one warning on the number of campaigns, and one on each bug's budget. `shares` is there if
+/// `--time` has set the budget.
 pub(super) fn warnings(
     session: &Session<'_>,
     experiment: &Experiment,
@@ -48,20 +50,43 @@ pub(super) fn warnings(
     let least = campaigns_min(experiment);
     let too_few = (experiment.campaigns < least).then(|| {
         format!(
-            "{} campaigns cannot tell the arms apart, because no difference could be significant; set \
-             `campaigns` to at least {least}",
+            "with {} campaigns, even an arm that wins them all may lack a significant lead; set `campaigns` \
+             to at least {least}",
             experiment.campaigns
         )
     });
     let of_bugs = cells.chunk_by(|one, next| one.cell.bug.name == next.cell.bug.name);
     let too_short = of_bugs.filter_map(|cells| {
-        let all = cells.iter().filter_map(|cell| too_short(session, cell, scratch));
-        all.max_by(|one, other| one.suggested.horizon().total_cmp(&other.suggested.horizon()))
+        on_budget(
+            cells[0].cell.bug,
+            shares,
+            cells.iter().filter_map(|it| hardly_guided(session, it, scratch)),
+        )
     });
-    too_few.into_iter().chain(too_short.map(|it| it.in_words(shares))).collect()
+    too_few.into_iter().chain(too_short).collect()
 }
 
-fn too_short<'a>(session: &Session<'_>, resolved: &Resolved<'a>, scratch: &Path) -> Option<TooShort<'a>> {
+/// The warning names only the largest of the suggested budgets, which settles the other reasons too.
+fn on_budget(bug: &Bug, shares: Option<Shares>, of_arms: impl Iterator<Item = TooShort>) -> Option<String> {
+    let useful = shares.and_then(|shares| shares.useful).filter(|useful| bug.budget.time() < Some(*useful));
+    let of_servers = useful.map(|time| TooShort {
+        why: "an execution of servers takes about a second".to_owned(),
+        suggested: Budget::CpuMilliseconds(time.as_millis() as u64),
+    });
+    let TooShort { why, suggested } = of_arms
+        .chain(of_servers)
+        .max_by(|one, other| one.suggested.horizon().total_cmp(&other.suggested.horizon()))?;
+    let time = shares.zip(suggested.time()).map(|(shares, budget)| shares.time_for(budget));
+    let remedy = match time.map(|time| time.as_millis().div_ceil(1_000)) {
+        Some(seconds @ ..120) => format!("at least --time {seconds}s"),
+        Some(seconds) => format!("at least --time {}m", seconds.div_ceil(60)),
+        None => format!("each campaign of `{}` {}", bug.name, suggested.shown()),
+    };
+    let budget = bug.budget.shown();
+    Some(format!("a result for campaigns of {budget} may not hold for longer ones: {why}; give {remedy}"))
+}
+
+fn hardly_guided(session: &Session<'_>, resolved: &Resolved<'_>, scratch: &Path) -> Option<TooShort> {
     if resolved.lens.is_empty() {
         return None;
     }
@@ -92,7 +117,13 @@ fn too_short<'a>(session: &Session<'_>, resolved: &Resolved<'a>, scratch: &Path)
         }
         Budget::CpuMilliseconds((time.saturating_mul(SUGGESTED).as_millis() as u64).next_multiple_of(100))
     };
-    Some(TooShort { cell, start, suggested })
+    let why = format!(
+        "`{}` is hardly guided in its first {} {}, and those take over half of that budget",
+        cell.arm.name,
+        grouped(start.count()),
+        start.unit()
+    );
+    Some(TooShort { why, suggested })
 }
 
 /// See [`Campaign::unguided_start`]. `None` also if only the cell's own process can open the target.
@@ -136,20 +167,44 @@ impl Start {
     }
 }
 
-impl TooShort<'_> {
-    fn in_words(&self, shares: Option<Shares>) -> String {
-        let Cell { bug, arm } = self.cell;
-        let remedy = match shares.zip(self.suggested.time()) {
-            Some((shares, time)) => format!("--time {}s", shares.time_for(time).as_secs() + 1),
-            None => format!("each campaign of `{}` {}", bug.name, self.suggested.shown()),
-        };
-        format!(
-            "campaigns of {} cannot tell the arms apart: `{}` is hardly guided in its first {} {}, and those \
-             take over half of that budget; give {remedy}",
-            bug.budget.shown(),
-            arm.name,
-            grouped(self.start.count()),
-            self.start.unit()
-        )
+#[cfg(test)]
+mod tests {
+    use super::{Budget, Shares, TooShort, on_budget};
+    use crate::experiment::file::File;
+    use misrule_world::Capabilities;
+
+    /// The warning on seven arms of servers, one of which may need this many milliseconds.
+    fn warning(budget: &str, needed: Option<u64>) -> Option<String> {
+        let plan = "question = 'q'\nseed = 1\ncampaigns = 10\nbug = [{ target = 't' }]\n\
+                    arm = [{ strategy = 'a' }]";
+        let experiment = File::read("x.toml", format!("{plan}\nbudget = '{budget}'")).unwrap().experiment;
+        let mut servers = Capabilities::IN_PROCESS;
+        servers.starts_programs = true;
+        servers.is_of_servers = true;
+        let of_arm =
+            needed.map(|time| TooShort { why: "slow".to_owned(), suggested: Budget::CpuMilliseconds(time) });
+        on_budget(&experiment.bugs[0], Some(Shares::of(&servers, 7)), of_arm.into_iter())
+    }
+
+    #[test]
+    fn two_reasons_give_one_budget() {
+        for (needed, end) in [
+            (None, "about a second; give at least --time 35m"),
+            (Some(4_000), "about a second; give at least --time 35m"),
+            (Some(44_400), "slow; give at least --time 52m"),
+        ] {
+            let text = warning("285ms", needed).unwrap();
+            assert!(text.ends_with(end) && text.matches("--time").count() == 1, "{text}");
+        }
+        assert_eq!(warning("30s", None), None);
+    }
+
+    #[test]
+    fn a_warning_limits_the_result_and_does_not_predict_it() {
+        let text = warning("400ms", None).unwrap();
+        assert!(
+            text.starts_with("a result for campaigns of 400 ms may not hold for longer ones: "),
+            "{text}"
+        );
     }
 }

@@ -3,7 +3,7 @@
 //! `probe` resolves each cell by asking the program that will run it. `pool` runs campaigns as child
 //! processes, and `child` is one of them, which may take several `attempts`, and which `measuring` may
 //! follow. `summary` prints the result. `design` writes the experiment file for a target, and
-//! `budget_check` says whether a plan can tell its arms apart. `output` reads what a child has written.
+//! `budget_check` warns of a budget that is too small. `output` reads what a child has written.
 
 mod attempts;
 mod budget_check;
@@ -48,8 +48,7 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// code 2 if misrule cannot tell the arms apart. The plan is saved as an experiment file, whose keys
 /// `measure`, `scenarios` and `open-bugs` ask for these scores.
 ///
-/// If the budget cannot tell the arms apart, a warning says so before the first campaign, and names a budget
-/// that can.
+/// If the budget is too small, a warning says so before the first campaign, and names a larger one.
 ///
 /// Each campaign runs in its own process, and appends one row to DIR/results.jsonl. The same command resumes
 /// after Ctrl-C. You can add campaigns, bugs and arms to the file; any other change needs a new directory. At
@@ -96,7 +95,7 @@ pub struct Arguments {
     dry_run: bool,
     /// Print one JSON object
     ///
-    /// `budget_warnings` says why the budget cannot tell the arms apart. For a target, `granularity` has the
+    /// `budget_warnings` says why the budget is too small. For a target, `granularity` has the
     /// `verdict`, the `recommended` and the `default` arm, the `next` command, the scores of the `arms`, all
     /// `tests`, and in `failures` a command for each property that failed first in some campaign.
     ///

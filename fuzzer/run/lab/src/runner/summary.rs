@@ -39,7 +39,7 @@ pub(super) struct Summary<'a> {
     pub(super) record: &'a Record,
     pub(super) folder: &'a ExperimentDirectory,
     pub(super) rows: Vec<Row>,
-    /// Why the budget cannot tell the arms apart.
+    /// Why the budget is too small.
     pub(super) budget_warnings: Vec<String>,
 }
 

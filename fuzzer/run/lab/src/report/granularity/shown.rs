@@ -84,6 +84,12 @@ impl Granularities<'_> {
         let line =
             |test: &Test<'_>| format!("Ruled out {}: {}.", self.arms[test.behind].name(), self.reason(test));
         let mut lines: Vec<String> = losses.map(line).collect();
+        if !lines.is_empty() {
+            let budget = self.bug().budget.shown();
+            lines.push(format!(
+                "That is the result for campaigns of {budget}, and may not hold for longer ones."
+            ));
+        }
         let incumbent = self.arms[self.incumbent()].name();
         let has_milestones = self.bug().milestones().next().is_some();
         let hint = (!has_milestones)

@@ -122,6 +122,15 @@ fn coverage_does_not_rule_out_the_default() {
 }
 
 #[test]
+fn an_arm_is_ruled_out_only_for_campaigns_of_that_budget() {
+    let text = |states| shown(PLAN, &draw(1, [(0, 5), (0, states), (0, 5)]), |it| it.in_words(&commands()));
+    let limit =
+        ").\nThat is the result for campaigns of 1 s, and may not hold for longer ones.\nNot ruled out: ";
+    assert!(text(40).contains("\nRuled out ") && text(40).contains(limit), "{}", text(40));
+    assert!(!text(5).contains("That is the result"), "{}", text(5));
+}
+
+#[test]
 fn the_fewest_campaigns_are_those_that_can_recommend_an_arm() {
     let least = campaigns_min(&File::read("x.toml", with_default()).unwrap().experiment);
     let recommended = |campaigns: u32| {

@@ -30,8 +30,6 @@ use std::time::Duration;
 
 const HEADING: &str = "For a target";
 const TIME: Duration = Duration::from_mins(3);
-/// A shorter campaign of servers has too few executions for the scores of coverage.
-const BUDGET_FOR_SERVERS: Duration = Duration::from_secs(30);
 /// Two arms are compared by a third granularity. This signal stands in if the target has none.
 const NEUTRAL: &str = "happens-before";
 /// A model's default lens prints the whole state at each step. Measuring every arm with it can take ten
@@ -186,16 +184,8 @@ impl Design {
         let plan = preview::plan(session, target, &self.options())?;
         let (guiding, measuring) = self.lenses(&plan, session)?;
         // The default and unguided search are arms too.
-        let shares = Shares::of(target, guiding.len() + 2);
+        let shares = Shares::of(target.capabilities(), guiding.len() + 2);
         let (campaigns, budget) = shares.divide(self.time.unwrap_or(TIME))?;
-        if target.is_of_servers() && budget < BUDGET_FOR_SERVERS {
-            session.warn(&format!(
-                "each campaign gets only {:.1} s, and an execution of servers takes about a second; \
-                 to compare the arms, give at least --time {}m",
-                budget.as_secs_f64(),
-                shares.time_for(BUDGET_FOR_SERVERS).as_secs().div_ceil(60)
-            ))?;
-        }
         let faults = self.faults.as_ref().map(|text| resolve::faults(session, text)).transpose()?;
         let mut text = format!(
             "question = {}\nseed = \"{}\"\ncampaigns = {campaigns}  # for each arm\n\

@@ -1,7 +1,7 @@
 //! Divides the time of an experiment among its campaigns.
 
 use misrule_host::exit::Error;
-use misrule_world::Target;
+use misrule_world::Capabilities;
 use std::time::Duration;
 
 /// Fewer campaigns of an arm could hardly show a difference.
@@ -11,6 +11,8 @@ const CAMPAIGNS_MAX: u32 = 30;
 const BUDGET_ENOUGH: Duration = Duration::from_secs(3);
 /// The same for programs. An execution of servers takes about a second, and guidance needs hundreds.
 const BUDGET_ENOUGH_FOR_PROGRAMS: Duration = Duration::from_mins(5);
+/// A shorter campaign of servers has too few executions for the scores of coverage.
+const BUDGET_USEFUL_FOR_SERVERS: Duration = Duration::from_secs(30);
 /// A shorter campaign would mostly measure the program's startup.
 const BUDGET_MIN: Duration = Duration::from_millis(50);
 
@@ -19,14 +21,16 @@ const BUDGET_MIN: Duration = Duration::from_millis(50);
 pub(in crate::runner) struct Shares {
     arms: u32,
     enough: Duration,
+    /// If the nodes are servers, the least budget that is worth running.
+    pub(in crate::runner) useful: Option<Duration>,
 }
 
 impl Shares {
-    pub(super) fn of(target: &Target, arms: usize) -> Self {
-        let starts_programs = target.capabilities().starts_programs;
+    pub(in crate::runner) fn of(target: &Capabilities, arms: usize) -> Self {
         Self {
             arms: arms as u32,
-            enough: if starts_programs { BUDGET_ENOUGH_FOR_PROGRAMS } else { BUDGET_ENOUGH },
+            enough: if target.starts_programs { BUDGET_ENOUGH_FOR_PROGRAMS } else { BUDGET_ENOUGH },
+            useful: target.is_of_servers.then_some(BUDGET_USEFUL_FOR_SERVERS),
         }
     }
 
@@ -54,7 +58,7 @@ mod tests {
 
     #[test]
     fn the_time_for_a_budget_gives_that_budget() {
-        let shares = Shares { arms: 7, enough: BUDGET_ENOUGH };
+        let shares = Shares { arms: 7, enough: BUDGET_ENOUGH, useful: None };
         for budget in [50, 800, 3_000, 3_001, 60_000].map(Duration::from_millis) {
             assert_eq!(shares.divide(shares.time_for(budget)).unwrap().1, budget);
         }
