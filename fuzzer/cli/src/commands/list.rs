@@ -1,5 +1,6 @@
 //! `list`: the registered targets and what they take.
 
+use super::flags::setup;
 use super::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::resolve;
@@ -11,7 +12,7 @@ use misrule_files::commands::is_table;
 use misrule_host::numbers;
 use misrule_models::presets::FACETS;
 use misrule_search::{COMMON_SIGNALS, SIGNALS, STRATEGIES, StrategyEntry};
-use misrule_world::{Contract, Control, ServerFault, SettingKind, Settings, Target};
+use misrule_world::{Contract, Control, ServerFault, SettingKind, Settings, Setup, Target};
 use serde_json::{Value, json};
 use std::fmt::Write;
 
@@ -37,6 +38,13 @@ const LENSES: [(&str, &str); 15] = [
     ("lags", "the same, with each number's distance from the highest"),
 ];
 
+/// The names of `--until` for what a model finds. Its properties and refusals have names of their own too.
+const OF_MODEL: [(&str, &str); 3] = [
+    ("model", "any step that the model refuses"),
+    ("conformance", "the same, and any state in which the model and the nodes differ"),
+    ("model-property", "any state that breaks a property of the model"),
+];
+
 /// Lists the targets, or one target's contract, settings, lenses, properties and planted bugs
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule list\n  misrule list omnipaxos\n  misrule list --json")]
@@ -53,36 +61,20 @@ pub(super) struct Arguments {
     contract: Option<String>,
 }
 
-/// The settings and the contract that a campaign gives its target. They default to the target's own.
-struct Chosen {
-    settings: Settings,
-    contract: Contract,
-}
-
-impl Chosen {
-    fn of(target: &Target, arguments: &Arguments) -> Result<Self, Error> {
-        Ok(Self {
-            settings: resolve::settings(target, &arguments.set)?,
-            contract: resolve::contract(target.contract, arguments.contract.as_deref())?,
-        })
-    }
-
-    fn as_json(&self) -> Value {
-        json!({ "settings": self.settings.iter().collect::<Value>(), "contract": self.contract.to_string() })
-    }
-}
-
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let targets: Vec<&Target> = match &arguments.target {
         Some(name) => vec![session.target(name)?],
         None => session.targets.iter().filter(|it| arguments.json || !CANARIES.contains(&it.name)).collect(),
     };
     let scenarios = |target| goals::scenarios(session, target);
+    let chosen = |target| setup(target, &arguments.set, arguments.contract.as_deref());
     if arguments.json {
         let mut objects: Vec<Value> =
             targets.iter().map(|target| as_json(target, &scenarios(target))).collect();
         if !arguments.set.is_empty() || arguments.contract.is_some() {
-            objects[0]["campaign"] = Chosen::of(targets[0], arguments)?.as_json();
+            let Setup { settings, contract, .. } = chosen(targets[0])?;
+            objects[0]["campaign"] =
+                json!({ "settings": settings.iter().collect::<Value>(), "contract": contract.to_string() });
         }
         let named = |(name, about): (&str, &str)| json!({ "name": name, "description": about });
         let strategies: Vec<Value> = StrategyEntry::all().map(|s| named((s.name, s.about))).collect();
@@ -94,29 +86,24 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Ok(OK);
     }
     let mut text = String::new();
-    if arguments.target.is_some() {
-        for target in &targets {
-            in_full(target, &Chosen::of(target, arguments)?, &scenarios(target), &mut text);
-        }
+    if let ([target], Some(_)) = (&targets[..], &arguments.target) {
+        in_full(target, &chosen(target)?, &scenarios(target), &mut text);
+        writeln!(
+            session.out,
+            "{text}target={} version={} settings={} lenses={} bugs={}",
+            word(target.name),
+            word(target.version),
+            target.settings.len(),
+            target.lenses.len(),
+            target.bugs.len()
+        )?;
     } else {
         let widest = targets.iter().map(|target| target.name.len()).max().unwrap_or(0);
         for target in &targets {
             let _ = writeln!(text, "{:<widest$}  {:<8} {}", target.name, target.version, target.description);
         }
         strategies_and_lenses(&mut text);
-    }
-    write!(session.out, "{text}")?;
-    match &targets[..] {
-        [target] if arguments.target.is_some() => writeln!(
-            session.out,
-            "target={} version={} settings={} lenses={} bugs={}",
-            word(target.name),
-            word(target.version),
-            target.settings.len(),
-            target.lenses.len(),
-            target.bugs.len()
-        )?,
-        _ => writeln!(session.out, "targets={}", targets.len())?,
+        writeln!(session.out, "{text}targets={}", targets.len())?;
     }
     Ok(OK)
 }
@@ -137,7 +124,7 @@ fn strategies_and_lenses(out: &mut String) {
     out.push('\n');
 }
 
-fn in_full(target: &Target, chosen: &Chosen, scenarios: &[String], out: &mut String) {
+fn in_full(target: &Target, chosen: &Setup, scenarios: &[String], out: &mut String) {
     let _ = writeln!(out, "{} {}\n  {}\n", target.name, target.version, target.description);
     let _ = writeln!(out, "contract (--contract)\n  {}", chosen.contract);
     for (word, about) in Contract::words().filter(|(word, _)| target.is_of_servers() || !is_of_servers(word))
@@ -183,12 +170,6 @@ fn in_full(target: &Target, chosen: &Chosen, scenarios: &[String], out: &mut Str
     for (name, sentence) in &target.bugs {
         let _ = writeln!(out, "  {name:<widest$}  {sentence}");
     }
-    let _ =
-        writeln!(out, "\nwhat choices control, as the target declares it (this turns no fault on or off)");
-    for (control, name) in Control::ALL {
-        let _ =
-            writeln!(out, "  {name:<10} {}", if target.controls.contains(&control) { "yes" } else { "no" });
-    }
     out.push('\n');
 }
 
@@ -228,10 +209,14 @@ fn properties_by_workload(target: &Target, out: &mut String) {
     let is_general =
         |name: &str| PROPERTIES.iter().any(|(checker, all)| *checker == name || all.contains(&name));
     let is_own = |name: &String| !is_general(name) || target.properties.iter().any(|(own, _)| own == name);
-    let (own, general): (Vec<_>, Vec<_>) = common.into_iter().partition(is_own);
+    let (own, mut general): (Vec<_>, Vec<_>) = common.into_iter().partition(is_own);
     out.push_str("\nproperties (--until NAME)\n");
     if !own.is_empty() {
         let _ = writeln!(out, "  {}", own.join(", "));
+    }
+    for (name, about) in OF_MODEL.into_iter().filter(|_| target.has_model()) {
+        general.retain(|other| other != name);
+        let _ = writeln!(out, "  {name:<14}  {about}");
     }
     let _ = writeln!(out, "  misrule's own, where they apply: {}", general.join(", "));
     for (workload, names) in workloads {

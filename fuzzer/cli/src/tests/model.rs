@@ -206,6 +206,18 @@ fn the_properties_of_the_model_can_be_waited_for() {
     assert_eq!(blame(target, "--set safe=on --until stays-small"), ["model-property", "protocol"]);
 }
 
+#[test]
+fn list_explains_the_names_of_a_model_and_denies_no_disk() {
+    let list = |target| Sandbox::new().run_with(&[target], "list toy").out;
+    let text = list(toy().model(up_to(99), ALL));
+    let (_, names) = text.split_once("(--until NAME)").unwrap();
+    assert!(names.contains("\n  model           any step that the model refuses\n"), "{text}");
+    assert_eq!(names.matches("conformance").count(), 1, "{text}");
+    // Any node may call `cx.disk()`, whatever its target declares.
+    assert!(!text.lines().any(|line| line.split_whitespace().eq(["disk", "no"])), "{text}");
+    assert!(!list(toy()).contains("the model refuses"));
+}
+
 /// One node that does nothing.
 struct Idle(Vocabulary);
 

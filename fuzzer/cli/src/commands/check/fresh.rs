@@ -3,6 +3,7 @@
 use super::Arguments;
 use super::hangs;
 use super::progress::{Phase, Progress};
+use crate::commands::flags::RandomFlags;
 use crate::exit::{Error, FOUND, OK};
 use crate::session::Session;
 use misrule_engine::{Difference, Schedules};
@@ -62,14 +63,15 @@ pub(super) fn compare(
 
 /// The command whose process calls [`answer`].
 fn command(program: &Path, arguments: &Arguments, target: &Target, execution: u64) -> Command {
+    let RandomFlags { seed, contract, faults, set } = &arguments.random;
     let mut command = Command::new(program);
     misrule_host::project::share_scripts(&mut command);
     command.args(["check", target.name, "--fresh", &execution.to_string()]);
     command.args(["--executions", &arguments.executions(target).to_string()]);
-    command.args(["--steps", &arguments.steps(target).to_string(), "--seed", &arguments.seed.to_string()]);
-    command.args(["--faults", &arguments.faults]);
-    command.args(arguments.contract.iter().map(|words| format!("--contract={words}")));
-    command.args(arguments.set.iter().map(|(name, value)| format!("--set={name}={value}")));
+    command.args(["--steps", &arguments.steps(target).to_string(), "--seed", &seed.to_string()]);
+    command.args(["--faults", faults]);
+    command.args(contract.iter().map(|words| format!("--contract={words}")));
+    command.args(set.iter().map(|(name, value)| format!("--set={name}={value}")));
     command.args(arguments.spec.given().words());
     command.arg(format!("--hang-after={}ms", arguments.hang_after.as_millis()));
     command.args(arguments.json.then_some("--json"));

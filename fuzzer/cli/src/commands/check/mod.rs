@@ -8,7 +8,7 @@ mod progress;
 mod saved;
 mod sources;
 
-use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET, WORKERS};
+use super::flags::{BUDGET, OUTPUT, RandomFlags, TARGET, WORKERS, setup};
 use super::{SpecFlags, word, write_json};
 use crate::exit::{DIVERGED, Error, OK};
 use crate::schedules::{header, print};
@@ -49,18 +49,8 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "N", value_parser = numbers::length)]
     #[arg(help_heading = BUDGET)]
     steps: Option<u32>,
-    /// Random seed: a number or a commit hash
-    #[arg(long, value_parser = numbers::seed, default_value = "1", help_heading = SEARCH)]
-    seed: u64,
-    /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
-    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
-    contract: Option<String>,
-    /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
-    #[arg(long, value_name = "PROFILE", default_value = "default", help_heading = TARGET)]
-    faults: String,
-    /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
-    set: Vec<(String, String)>,
+    #[command(flatten)]
+    random: RandomFlags,
     /// Report a hang if a step takes longer than TIME
     #[arg(long, value_name = "TIME", default_value = "20s", value_parser = numbers::patience)]
     #[arg(help_heading = WORKERS)]
@@ -102,13 +92,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let spec = arguments.spec.read(session)?;
     let hangs = HangWatchdog::watch(arguments, session, target);
     let target = &hangs.watched(&attached(target, spec.as_ref(), &[])?);
-    let settings = resolve::settings(target, &arguments.set)?;
-    let contract = resolve::contract(target.contract, arguments.contract.as_deref())?;
-    let faults = resolve::faults(session, &arguments.faults)?;
-    let lenses = resolve::usable(target, &settings).into_iter().map(str::to_owned).collect();
-    let setup = Setup { settings, contract, lenses };
+    let RandomFlags { seed, ref contract, ref faults, ref set } = arguments.random;
+    let mut setup = setup(target, set, contract.as_deref())?;
+    let faults = resolve::faults(session, faults)?;
+    setup.lenses = resolve::usable(target, &setup.settings).into_iter().map(str::to_owned).collect();
     let mut one = open(target, &setup)?;
-    let seed = arguments.seed;
     let executions = arguments.executions(target);
     let steps = arguments.steps(target);
     let schedules = Schedules { seed, steps, faults };
@@ -192,7 +180,7 @@ fn report(
             "verdict": verdict,
             "executions": arguments.executions(target),
             "steps": arguments.steps(target),
-            "seed": arguments.seed,
+            "seed": arguments.random.seed,
             "processes": processes,
             "digest": digest,
             "sources": asked.iter().map(sources::json).collect::<Vec<_>>(),
@@ -213,7 +201,7 @@ fn report(
             word(target.name),
             arguments.executions(target),
             arguments.steps(target),
-            arguments.seed,
+            arguments.random.seed,
             digest.unwrap_or("none")
         )?;
     }

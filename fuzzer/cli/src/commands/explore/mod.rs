@@ -4,18 +4,18 @@ mod choices;
 mod exploration;
 mod model_path;
 
+use super::flags::setup;
 use super::model::{Chosen, Instance};
 use super::{SpecFlags, write_json};
 use crate::exit::{Error, OK};
+use crate::schedules;
 use crate::session::Session;
-use crate::{resolve, schedules};
 use clap::Args;
 use exploration::Exploration;
 use misrule_campaign::watch::http::{self, Request, Response};
 use misrule_files::commands::check_consent;
 use misrule_files::spec::Given;
 use misrule_report::{Failure, Step, live_data, live_page};
-use misrule_world::Setup;
 use model_path::ModelPath;
 use serde_json::json;
 use std::hash::{BuildHasher, RandomState};
@@ -140,9 +140,7 @@ fn open(arguments: &Arguments, session: &mut Session<'_>) -> Result<Exploration,
         return Ok(Exploration::of(loaded));
     }
     let target = session.target(start)?;
-    let settings = resolve::settings(target, set)?;
-    let contract = resolve::contract(target.contract, contract.as_deref())?;
-    Exploration::start(target, spec, Setup { settings, contract, lenses: Vec::new() })
+    Exploration::start(target, spec, setup(target, set, contract.as_deref())?)
 }
 
 /// Admits only requests that have the token and come from this page on this machine.

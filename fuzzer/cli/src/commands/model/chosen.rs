@@ -1,13 +1,13 @@
 //! Finds a model by name: a built-in one, or one that a target was given with `Target::model`.
 
+use crate::commands::flags::setup;
 use crate::exit::Error;
 use crate::numbers;
-use crate::resolve;
 use crate::session::Session;
 use clap::Args;
 use misrule_models::registry::{self, Entry};
 use misrule_models::{AnyModel, Checked, Exploration, Limits, ModelError, Path, Stop, Verdict};
-use misrule_world::{Setup, Target};
+use misrule_world::Target;
 use serde_json::{Map, Value, json};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -86,11 +86,7 @@ impl Chosen {
 
     fn of_target(target: &Target, instance: &Instance) -> Result<Self, Error> {
         let name = target.name;
-        let setup = Setup {
-            settings: resolve::settings(target, &instance.set)?,
-            contract: resolve::contract(target.contract, instance.contract.as_deref())?,
-            lenses: Vec::new(),
-        };
+        let setup = setup(target, &instance.set, instance.contract.as_deref())?;
         let model = guarded(name, || target.open_model(&setup))?;
         let Some(model) = model.map_err(|error| Error::Usage(error.to_string()))? else {
             return Err(Error::Usage(format!(

@@ -1,6 +1,7 @@
 //! `spec check`: records random executions, tests the mapping on them, and prints the result.
 
 use super::Check;
+use crate::commands::flags::setup;
 use crate::commands::{word, write_json};
 use crate::exit::{Error, FOUND, OK, UNKNOWN};
 use crate::resolve;
@@ -9,7 +10,7 @@ use misrule_report::terminal::{self, clean, grouped};
 use misrule_spec::falsify::{self, At, Example, HORIZON, Row, Stopped, Tested};
 use misrule_spec::{Probe, Recorded};
 use misrule_tla::{Spec, Stop, Value};
-use misrule_world::{Schedule, Setup, Tail, Target, mix};
+use misrule_world::{Schedule, Tail, Target, mix};
 use serde_json::json;
 use std::rc::Rc;
 
@@ -36,7 +37,7 @@ pub(super) fn run(arguments: &Check, session: &mut Session<'_>) -> Result<u8, Er
         session.warn(&clean(&sentence))?;
     }
     let executions = record(arguments, target, &spec, session)?;
-    let (tested, error) = match falsify::test(&spec, &executions, arguments.seed, arguments.tries) {
+    let (tested, error) = match falsify::test(&spec, &executions, arguments.random.seed, arguments.tries) {
         Ok(tested) => match tested.stopped.last() {
             Some(Stopped { stop: Stop::Error(error), .. }) => {
                 let error = read.error(error);
@@ -68,22 +69,19 @@ fn record(
     spec: &Rc<Spec>,
     session: &mut Session<'_>,
 ) -> Result<Vec<Vec<Recorded>>, Error> {
-    let setup = Setup {
-        settings: resolve::settings(target, &arguments.set)?,
-        contract: resolve::contract(target.contract, arguments.contract.as_deref())?,
-        lenses: Vec::new(),
-    };
-    let faults = resolve::faults(session, &arguments.faults)?;
+    let random = &arguments.random;
+    let setup = setup(target, &random.set, random.contract.as_deref())?;
+    let faults = resolve::faults(session, &random.faults)?;
     let mut probe =
         Probe::open(target, &setup, Rc::clone(spec)).map_err(|error| Error::Usage(error.to_string()))?;
     probe.every_field();
     let mut executions = Vec::new();
     let mut failed = Vec::new();
     for execution in 1..=arguments.executions {
-        let seed = mix(mix(arguments.seed) ^ u64::from(execution));
+        let seed = mix(mix(random.seed) ^ u64::from(execution));
         let schedule =
             Schedule { choices: Vec::new(), tail: Some(Tail { seed, steps: arguments.steps, faults }) };
-        let recording = probe.record(arguments.seed, &schedule);
+        let recording = probe.record(random.seed, &schedule);
         if let Some(violation) = &recording.violation {
             misrule_files::spec::evaluated(None, violation)?;
         }
@@ -174,7 +172,7 @@ impl Summary<'_> {
         let mut object = json!({
             "target": self.target.name,
             "verdict": self.outcome().0,
-            "seed": self.arguments.seed,
+            "seed": self.arguments.random.seed,
             "executions": self.executions.len(),
             "steps": self.steps(),
             "followed": self.tested.followed,

@@ -3,7 +3,7 @@
 #[cfg(feature = "tla")]
 mod check;
 
-use super::flags::{BUDGET, OUTPUT, SEARCH, SPECIFICATION, TARGET};
+use super::flags::{BUDGET, OUTPUT, RandomFlags, SPECIFICATION, TARGET};
 use crate::exit::Error;
 use crate::numbers;
 use crate::session::Session;
@@ -60,18 +60,8 @@ struct Check {
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "20")]
     #[arg(help_heading = BUDGET)]
     tries: u32,
-    /// Random seed: a number or a commit hash
-    #[arg(long, value_parser = numbers::seed, default_value = "1", help_heading = SEARCH)]
-    seed: u64,
-    /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
-    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
-    contract: Option<String>,
-    /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
-    #[arg(long, value_name = "PROFILE", default_value = "default", help_heading = TARGET)]
-    faults: String,
-    /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
-    set: Vec<(String, String)>,
+    #[command(flatten)]
+    random: RandomFlags,
     /// Print no sample steps
     #[arg(long, help_heading = SPECIFICATION)]
     no_samples: bool,
