@@ -145,12 +145,39 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if failures.is_empty() {
         unchecked(&loaded, &explored.counts).map_or(Ok(()), |text| session.warn(&text))?;
     }
-    let summary = Summary { loaded: &loaded, counts: &explored.counts, failures: &failures, verdict };
+    let CrashCounts { points, sets, states, images, failing, complete, .. } = explored.counts;
     if arguments.json {
-        write_json(session, &summary.as_json(folder.as_ref(), arguments.crashes))?;
-    } else {
-        summary.write(session)?;
+        let object = json!({
+            "command": "crash-states",
+            "target": loaded.target.name,
+            "schedule": loaded.path,
+            "contract": loaded.setup.contract.to_string(),
+            "settings": loaded.setup.settings.iter().collect::<Value>(),
+            "crashes": arguments.crashes,
+            "points": points,
+            "sets": sets,
+            "states": states,
+            "images": images,
+            "failing": failing,
+            "inconclusive": explored.counts.inconclusive,
+            "executions": explored.counts.executions,
+            "complete": complete,
+            "failures": failures,
+            "findings": failures,
+            "run": folder.map(|folder| folder.shown.display().to_string()),
+            "verdict": verdict,
+        });
+        return write_json(session, &object).map(|()| code);
     }
+    writeln!(session.out, "contract    {}", loaded.setup.contract)?;
+    write_states(session, &explored.counts, &failures)?;
+    writeln!(
+        session.out,
+        "\ntarget={} schedule={} verdict={verdict} points={points} sets={sets} states={states} \
+         images={images} failing={failing} complete={complete}",
+        loaded.target.name,
+        word(&loaded.path)
+    )?;
     Ok(code)
 }
 
@@ -237,81 +264,30 @@ fn save(
     let mut failures = Vec::new();
     for (at, broken) in explored.broken.iter().enumerate() {
         let run = &mut *loaded.run;
-        let violation = &broken.violation;
-        let choices = &broken.choices;
-        let mut saved = examine(&saver, session, quiet, run, at + 1, violation, choices)?;
+        let mut saved = examine(&saver, session, quiet, run, at + 1, &broken.violation, &broken.choices)?;
         saved.finish(folder, broken.states)?;
         failures.push(saved.record.json());
     }
     Ok(failures)
 }
 
-/// The result, ready to print.
-struct Summary<'a> {
-    loaded: &'a Loaded<'a>,
-    counts: &'a CrashCounts,
-    failures: &'a [Value],
-    verdict: &'static str,
-}
-
-impl Summary<'_> {
-    fn as_json(&self, folder: Option<&Folder>, crashes: u32) -> Value {
-        let counts = self.counts;
-        json!({
-            "command": "crash-states",
-            "target": self.loaded.target.name,
-            "schedule": self.loaded.path,
-            "contract": self.loaded.setup.contract.to_string(),
-            "settings": self.loaded.setup.settings.iter().collect::<std::collections::BTreeMap<_, _>>(),
-            "crashes": crashes,
-            "points": counts.points,
-            "sets": counts.sets,
-            "states": counts.states,
-            "images": counts.images,
-            "failing": counts.failing,
-            "inconclusive": counts.inconclusive,
-            "executions": counts.executions,
-            "complete": counts.complete,
-            "failures": self.failures,
-            "findings": self.failures,
-            "run": folder.map(|folder| folder.shown.display().to_string()),
-            "verdict": self.verdict,
-        })
+fn write_states(session: &mut Session<'_>, counts: &CrashCounts, failures: &[Value]) -> Result<(), Error> {
+    writeln!(session.out, "points      {} crash points", grouped(counts.points))?;
+    writeln!(
+        session.out,
+        "states      {} recovered from, of {} permitted sets of units; {} different images{}",
+        grouped(counts.states),
+        grouped(counts.sets),
+        grouped(counts.images),
+        if counts.complete { "" } else { "; some permitted states were not tried" }
+    )?;
+    for failure in failures {
+        let text = |field: &str| terminal::clean(failure[field].as_str().unwrap_or_default());
+        writeln!(session.out, "\nFAILED      {}: {}", text("property"), headline(failure))?;
+        writeln!(session.out, "states      {}", failure["count"])?;
+        writeln!(session.out, "replay      {} replay {}", session.name, text("path"))?;
     }
-
-    fn write(&self, session: &mut Session<'_>) -> Result<(), Error> {
-        let counts = self.counts;
-        writeln!(session.out, "contract    {}", self.loaded.setup.contract)?;
-        writeln!(session.out, "points      {} crash points", grouped(counts.points))?;
-        writeln!(
-            session.out,
-            "states      {} recovered from, of {} permitted sets of units; {} different images{}",
-            grouped(counts.states),
-            grouped(counts.sets),
-            grouped(counts.images),
-            if counts.complete { "" } else { "; some permitted states were not tried" }
-        )?;
-        for failure in self.failures {
-            let text = |field: &str| terminal::clean(failure[field].as_str().unwrap_or_default());
-            writeln!(session.out, "\nFAILED      {}: {}", text("property"), headline(failure))?;
-            writeln!(session.out, "states      {}", failure["count"])?;
-            writeln!(session.out, "replay      {} replay {}", session.name, text("path"))?;
-        }
-        writeln!(
-            session.out,
-            "\ntarget={} schedule={} verdict={} points={} sets={} states={} images={} failing={} complete={}",
-            self.loaded.target.name,
-            word(&self.loaded.path),
-            self.verdict,
-            counts.points,
-            counts.sets,
-            counts.states,
-            counts.images,
-            counts.failing,
-            counts.complete
-        )?;
-        Ok(())
-    }
+    Ok(())
 }
 
 #[cfg(test)]

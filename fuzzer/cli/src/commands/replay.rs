@@ -19,6 +19,7 @@ use misrule_world::observe::error_of;
 use misrule_world::text::choice_line;
 use misrule_world::{Core, Expectation, Vocabulary, bits};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// Replays schedules
@@ -83,9 +84,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let several = all.len() > 1;
     let keep = arguments.json || !arguments.no_trace && (!several || arguments.want_steps());
     let mut results = Vec::new();
-    let mut failed = 0;
-    let mut diverged = 0;
-    let mut unknown = 0;
+    let mut codes = BTreeMap::<u8, u32>::new();
     for mut loaded in all {
         // Replaying an earlier file in a child process installs a signal handler, so Ctrl-C no longer ends
         // this process.
@@ -99,8 +98,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             let Some((code, object)) = replay_ending(arguments, &loaded, session)? else {
                 return Ok(INTERRUPTED);
             };
-            failed += u32::from(code == FOUND);
-            diverged += u32::from(code == DIVERGED);
+            *codes.entry(code).or_default() += 1;
             results.push(object);
             continue;
         }
@@ -114,9 +112,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let checked = evaluated(checked, arguments, &loaded, session)?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
         check_steps(arguments, &loaded.path, &checked.replay)?;
-        failed += u32::from(checked.verdict().code() == FOUND);
-        diverged += u32::from(checked.verdict().code() == DIVERGED);
-        unknown += u32::from(checked.verdict().code() == UNKNOWN);
+        *codes.entry(checked.verdict().code()).or_default() += 1;
         for note in &checked.notes {
             session.warn(note)?;
         }
@@ -133,21 +129,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         }
     }
     if arguments.json {
-        let object = match (several, results.pop()) {
-            (false, Some(result)) => result,
-            (_, last) => json!({ "files": results.into_iter().chain(last).collect::<Vec<_>>() }),
-        };
-        write_json(session, &object)?;
-    }
-    if several && !arguments.json {
+        write_json(session, &if several { json!({ "files": results }) } else { results.swap_remove(0) })?;
+    } else if several {
+        let [failed, diverged] = [FOUND, DIVERGED].map(|code| codes.get(&code).unwrap_or(&0));
         writeln!(session.out, "files={} failed={failed} diverged={diverged}", arguments.files.len())?;
     }
-    Ok(match (failed, diverged, unknown) {
-        (0, 0, 0) => OK,
-        (0, 0, _) => UNKNOWN,
-        (0, _, _) => DIVERGED,
-        _ => FOUND,
-    })
+    Ok([FOUND, DIVERGED, UNKNOWN].into_iter().find(|code| codes.contains_key(code)).unwrap_or(OK))
 }
 
 /// Applies `--set`.
@@ -335,10 +322,7 @@ fn last_line(loaded: &Loaded<'_>, checked: &Checked) -> String {
 fn recovery_json(recovered: Recovered, vocabulary: &Vocabulary) -> Value {
     let members = bits(Core(recovered.core).members(vocabulary.nodes));
     let core: Vec<u16> = members.map(|node| vocabulary.numbering.number(node)).collect();
-    let end = recovered.end.word();
-    let rounds = recovered.rounds;
-    let steps = recovered.steps;
-    json!({ "core": core, "end": end, "rounds": rounds, "steps": steps })
+    json!({ "core": core, "end": recovered.end.word(), "rounds": recovered.rounds, "steps": recovered.steps })
 }
 
 fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value {

@@ -18,7 +18,7 @@ use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{Failure, Style, html_page};
 use misrule_world::NodeId;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// Replays a schedule and writes its trace for another tool
@@ -190,27 +190,32 @@ fn write(
     if let Some(out) = &arguments.out {
         folder::write(&session.at(out), text)?;
     }
-    let out = arguments.out.as_ref().map(|out| out.display().to_string());
-    let steps = checked.replay.steps();
     if arguments.json {
-        let object = json!({
-            "file": loaded.path,
-            "format": arguments.format.name(),
-            "out": out,
-            "steps": steps,
-            "verdict": checked.verdict(),
-            "text": out.is_none().then_some(text),
-        });
+        let mut object = as_json(arguments, loaded, checked);
+        object["text"] = arguments.out.is_none().then_some(text).into();
         write_json(session, &object)?;
-    } else if let Some(out) = out {
+    } else if let Some(out) = &arguments.out {
         let file = word(&loaded.path);
-        let out = word(&out);
+        let out = word(&out.display().to_string());
+        let steps = checked.replay.steps();
         writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict())?;
     } else {
         // Print no summary line, so that another program can read the output.
         write!(session.out, "{text}")?;
     }
     Ok(OK)
+}
+
+/// The JSON fields that all formats have.
+fn as_json(arguments: &Arguments, loaded: &Loaded<'_>, checked: &Checked) -> Value {
+    json!({
+        "file": loaded.path,
+        "format": arguments.format.name(),
+        "out": arguments.out.as_ref().map(|out| out.display().to_string()),
+        "steps": checked.replay.steps(),
+        "verdict": checked.verdict(),
+        "text": null,
+    })
 }
 
 /// Reads `n2` or `2`.

@@ -1,7 +1,7 @@
 //! The formats that look into servers while their schedule replays.
 
-use super::Arguments;
 use super::inspected::{Core, Export};
+use super::{Arguments, as_json};
 use crate::commands::{word, write_json};
 use crate::exit::{Error, INTERRUPTED, OK};
 use crate::interrupt;
@@ -89,16 +89,9 @@ pub(super) fn run(
     let step = arguments.step.unwrap_or(last);
     let steps = checked.replay.steps();
     if arguments.json {
-        let object = json!({
-            "file": loaded.path,
-            "format": format,
-            "out": out,
-            "step": step,
-            "steps": steps,
-            "verdict": checked.verdict(),
-            "text": null,
-            "cores": export.cores,
-        });
+        let mut object = as_json(arguments, &loaded, &checked);
+        object["step"] = step.into();
+        object["cores"] = json!(export.cores);
         write_json(session, &object)?;
     } else {
         for core in &export.cores {

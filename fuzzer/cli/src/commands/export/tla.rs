@@ -1,7 +1,7 @@
 //! `export --as tla`: writes a directory in which TLC can confirm the verdict of the schedule's
 //! specification.
 
-use super::Arguments;
+use super::{Arguments, as_json};
 use crate::commands::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::folder;
@@ -34,19 +34,12 @@ pub(super) fn run(
     let out = out.display().to_string();
     let steps = checked.replay.steps();
     if arguments.json {
-        let object = json!({
-            "file": loaded.path,
-            "format": "tla",
-            "out": out,
-            "steps": steps,
-            "verdict": checked.verdict(),
-            "text": null,
-            "module": export.module,
-            "files": export.files.iter().map(|(name, _)| name).collect::<Vec<_>>(),
-            "states": export.states,
-            "claims": export.claims,
-            "assumptions": export.assumptions,
-        });
+        let mut object = as_json(arguments, loaded, checked);
+        object["module"] = json!(export.module);
+        object["files"] = export.files.iter().map(|(name, _)| name.as_str()).collect();
+        object["states"] = json!(export.states);
+        object["claims"] = json!(export.claims);
+        object["assumptions"] = json!(export.assumptions);
         write_json(session, &object)?;
         return Ok(OK);
     }

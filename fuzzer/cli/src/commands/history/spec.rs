@@ -63,6 +63,11 @@ pub(super) struct CheckResult {
 }
 
 impl CheckResult {
+    /// A result without evidence.
+    fn new(verdict: Verdict, partitions: usize, steps: u64) -> Self {
+        Self { verdict, partitions, steps, explanation: None, anomalies: None, excused: None, reads: None }
+    }
+
     /// Changes the verdict to unknown, and drops its evidence.
     pub(super) fn withdraw(&mut self) {
         self.verdict = Verdict::Unknown;
@@ -164,15 +169,8 @@ impl Spec {
             Type::Transactions(kind) => return self.find_anomalies(kind, history, budget),
             Type::Workload(ref workload) => return self.check_reads(workload, history, budget),
         }?;
-        Ok(CheckResult {
-            verdict: checked.verdict,
-            partitions: checked.partitions,
-            steps: checked.steps,
-            explanation: checked.explanation,
-            anomalies: None,
-            excused: None,
-            reads: None,
-        })
+        let bare = CheckResult::new(checked.verdict, checked.partitions, checked.steps);
+        Ok(CheckResult { explanation: checked.explanation, ..bare })
     }
 
     fn find_anomalies(&self, kind: Kind, history: &History, budget: &Budget) -> Result<CheckResult, Misfit> {
@@ -182,15 +180,7 @@ impl Spec {
             anomalies.insert(0, anomaly);
             verdict = Verdict::Fail;
         }
-        Ok(CheckResult {
-            verdict,
-            partitions: 1,
-            steps,
-            explanation: None,
-            anomalies: Some(anomalies),
-            excused,
-            reads: None,
-        })
+        Ok(CheckResult { anomalies: Some(anomalies), excused, ..CheckResult::new(verdict, 1, steps) })
     }
 
     fn check_reads(
@@ -204,14 +194,7 @@ impl Spec {
             checked.anomalies.append(&mut checked.excused);
             checked.verdict = Verdict::Fail;
         }
-        Ok(CheckResult {
-            verdict: checked.verdict,
-            partitions: checked.partitions,
-            steps: checked.steps,
-            explanation: None,
-            anomalies: None,
-            excused: None,
-            reads: Some(checked),
-        })
+        let bare = CheckResult::new(checked.verdict, checked.partitions, checked.steps);
+        Ok(CheckResult { reads: Some(checked), ..bare })
     }
 }
