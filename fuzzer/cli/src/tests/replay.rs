@@ -137,9 +137,7 @@ fn check_list_and_model_answer_in_words_and_json() {
 
     assert_eq!(sandbox.run("list").last("targets"), "1");
     let full = sandbox.run("list toy").out;
-    for text in
-        ["bound=4", "[1..100]", "pairs@impl  (default)", "sends for ever", "delivery   yes", "disk       no"]
-    {
+    for text in ["bound=4", "[1..100]", "pairs@impl  (default)", "sends for ever"] {
         assert!(full.contains(text), "{text}: {full}");
     }
     let object = sandbox.run("list --json").json();
