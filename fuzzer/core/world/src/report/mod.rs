@@ -123,12 +123,6 @@ impl Violation {
     pub fn new(checker: &'static str, property: impl Into<String>, message: impl Into<String>) -> Self {
         Self { checker, property: property.into(), detail: String::new(), message: message.into() }
     }
-
-    /// Whether its checker, its property or its fingerprint is among `names`. True if `names` is empty.
-    pub fn is_one_of(&self, fingerprint: &str, names: &[String]) -> bool {
-        let own = [self.checker, &self.property, fingerprint];
-        names.is_empty() || names.iter().any(|name| own.contains(&name.as_str()))
-    }
 }
 
 /// The record of a step, for reports and the trace hash.

@@ -7,6 +7,7 @@ use misrule_models::{NodeId, Outcomes};
 use std::fmt::Debug;
 
 /// A follower's counts, and its state in the current execution.
+#[derive(Default)]
 pub(super) struct Bookkeeping {
     /// Counted over all executions.
     pub(super) tally: Tally,
@@ -14,6 +15,7 @@ pub(super) struct Bookkeeping {
 }
 
 /// The part of the bookkeeping that belongs to one execution, and so goes into snapshots.
+#[derive(Default)]
 pub(super) struct ExecutionState {
     /// Bit set of the nodes that stopped at a crash point and have not started again.
     cut_short: u64,
@@ -28,19 +30,6 @@ pub(super) struct ExecutionState {
 crate::clone_in_place!(ExecutionState { cut_short, stale, has_stopped, reached, holding });
 
 impl Bookkeeping {
-    pub(super) fn new() -> Self {
-        Self {
-            tally: Tally::default(),
-            execution: ExecutionState {
-                cut_short: 0,
-                stale: StaleViews::default(),
-                has_stopped: false,
-                reached: Vec::new(),
-                holding: Vec::new(),
-            },
-        }
-    }
-
     /// Adds a `sometimes` property. They are numbered in this order.
     pub(super) fn declare_goal(&mut self, name: &'static str) {
         self.tally.sometimes.push((name, 0));

@@ -125,7 +125,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// If the model has no initial state.
     pub fn new(model: M::Model, mapping: M, lenses: LensSet<<M::Model as Model>::State>) -> Self {
         let walk = Walk::new(model);
-        let mut bookkeeping = Bookkeeping::new();
+        let mut bookkeeping = Bookkeeping::default();
         for property in walk.model().properties() {
             if property.kind == Kind::Sometimes && mapping.judges() {
                 bookkeeping.declare_goal(property.name);

@@ -17,6 +17,7 @@ use crate::support::names;
 use misrule_models::Outcomes;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
+use sums::Combine;
 
 /// A checker's counts over all executions. It may gain fields, so end a literal with `..Tally::default()`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,13 +67,6 @@ pub struct Repeats {
     pub same: u64,
 }
 
-impl Repeats {
-    fn add(&mut self, other: Self) {
-        self.steps += other.steps;
-        self.same += other.same;
-    }
-}
-
 impl Tally {
     /// Combines the counts of two checkers. At most one of them may follow a model.
     #[must_use]
@@ -92,10 +86,11 @@ impl Tally {
 
     /// Adds the counts that have types of their own.
     fn add_parts(&mut self, other: &Self) {
-        self.repeats.add(other.repeats);
+        self.repeats.steps += other.repeats.steps;
+        self.repeats.same += other.repeats.same;
         other.spec.iter().for_each(|counts| self.add_spec(counts));
         self.traffic.add(&other.traffic);
-        self.servers.add(&other.servers);
+        self.servers.combine(&other.servers, Combine::Sum);
         self.service.add(&other.service);
     }
 
@@ -117,8 +112,8 @@ impl Tally {
             *now = now.since(before);
         }
         self.traffic = self.traffic.since(&earlier.traffic);
-        self.servers = self.servers.since(&earlier.servers);
-        self.service = self.service.since(&earlier.service);
+        self.servers.combine(&earlier.servers, Combine::Increase);
+        self.service.combine(&earlier.service, Combine::Increase);
         for (counts, before) in [
             (&mut self.deviations, &earlier.deviations),
             (&mut self.sometimes, &earlier.sometimes),
@@ -149,7 +144,7 @@ impl Tally {
             (&mut self.transitions, &other.transitions),
             (&mut self.undecided, &other.undecided),
         ] {
-            sums::add_listed(counts, more);
+            Combine::Sum.list(counts, more);
         }
     }
 }

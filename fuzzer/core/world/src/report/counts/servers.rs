@@ -1,6 +1,6 @@
 //! The counts that only servers have.
 
-use super::sums;
+use super::sums::Combine;
 use crate::schedule::choice::server_fault::ServerFault;
 use crate::state::servers::roles::NodeFault;
 use misrule_models::NodeId;
@@ -45,44 +45,23 @@ pub struct ServerCounts {
 }
 
 impl ServerCounts {
-    pub(super) fn add(&mut self, other: &Self) {
-        sums::add(&mut self.faults, &other.faults);
-        sums::add(&mut self.allowed, &other.allowed);
-        sums::add(&mut self.patterns, &other.patterns);
-        sums::add(&mut self.matched, &other.matched);
-        sums::add(&mut self.stayed_out, &other.stayed_out);
-        sums::add(&mut self.doubts, &other.doubts);
-        sums::add(&mut self.errors_without_fault, &other.errors_without_fault);
-        self.overtimes_begun += other.overtimes_begun;
-        self.overtimes_ended += other.overtimes_ended;
-        self.passed_after_skips += other.passed_after_skips;
-        self.outboxes += other.outboxes;
-        self.outbox_writes += other.outbox_writes;
-        self.packets += other.packets;
-        self.overlapping += other.overlapping;
-        self.to_check += other.to_check;
-        self.checked += other.checked;
-    }
-
-    pub(super) fn since(self, earlier: &Self) -> Self {
-        Self {
-            faults: sums::since(self.faults, &earlier.faults),
-            allowed: sums::since(self.allowed, &earlier.allowed),
-            patterns: sums::since(self.patterns, &earlier.patterns),
-            matched: sums::since(self.matched, &earlier.matched),
-            stayed_out: sums::since(self.stayed_out, &earlier.stayed_out),
-            doubts: sums::since(self.doubts, &earlier.doubts),
-            errors_without_fault: sums::since(self.errors_without_fault, &earlier.errors_without_fault),
-            overtimes_begun: self.overtimes_begun.saturating_sub(earlier.overtimes_begun),
-            overtimes_ended: self.overtimes_ended.saturating_sub(earlier.overtimes_ended),
-            passed_after_skips: self.passed_after_skips.saturating_sub(earlier.passed_after_skips),
-            outboxes: self.outboxes.saturating_sub(earlier.outboxes),
-            outbox_writes: self.outbox_writes.saturating_sub(earlier.outbox_writes),
-            packets: self.packets.saturating_sub(earlier.packets),
-            overlapping: self.overlapping.saturating_sub(earlier.overlapping),
-            to_check: self.to_check.saturating_sub(earlier.to_check),
-            checked: self.checked.saturating_sub(earlier.checked),
-        }
+    pub(super) fn combine(&mut self, other: &Self, how: Combine) {
+        how.map(&mut self.faults, &other.faults);
+        how.map(&mut self.allowed, &other.allowed);
+        how.map(&mut self.patterns, &other.patterns);
+        how.map(&mut self.matched, &other.matched);
+        how.map(&mut self.stayed_out, &other.stayed_out);
+        how.map(&mut self.doubts, &other.doubts);
+        how.map(&mut self.errors_without_fault, &other.errors_without_fault);
+        how.number(&mut self.overtimes_begun, other.overtimes_begun);
+        how.number(&mut self.overtimes_ended, other.overtimes_ended);
+        how.number(&mut self.passed_after_skips, other.passed_after_skips);
+        how.number(&mut self.outboxes, other.outboxes);
+        how.number(&mut self.outbox_writes, other.outbox_writes);
+        how.number(&mut self.packets, other.packets);
+        how.number(&mut self.overlapping, other.overlapping);
+        how.number(&mut self.to_check, other.to_check);
+        how.number(&mut self.checked, other.checked);
     }
 
     /// Whether the roles allowed the fault in some execution.

@@ -1,6 +1,6 @@
 //! What the executions of a service have exercised.
 
-use super::sums;
+use super::sums::Combine;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -25,16 +25,15 @@ impl ServiceCounts {
         self.has_file_write |= other.has_file_write;
         self.has_threads |= other.has_threads;
         self.has_preemption |= other.has_preemption;
-        self.datagrams = self.datagrams.combined(other.datagrams, u64::saturating_add);
-        sums::add(&mut self.host_faults, &other.host_faults);
+        self.combine(other, Combine::Sum);
     }
 
-    pub(super) fn since(self, earlier: &Self) -> Self {
-        Self {
-            datagrams: self.datagrams.combined(earlier.datagrams, u64::saturating_sub),
-            host_faults: sums::since(self.host_faults, &earlier.host_faults),
-            ..self
-        }
+    /// Leaves the flags as they are.
+    pub(super) fn combine(&mut self, other: &Self, how: Combine) {
+        how.number(&mut self.datagrams.lost, other.datagrams.lost);
+        how.number(&mut self.datagrams.delayed, other.datagrams.delayed);
+        how.number(&mut self.datagrams.duplicated, other.datagrams.duplicated);
+        how.map(&mut self.host_faults, &other.host_faults);
     }
 }
 
@@ -47,14 +46,4 @@ pub struct DatagramFaults {
     pub delayed: u64,
     /// They arrived twice.
     pub duplicated: u64,
-}
-
-impl DatagramFaults {
-    fn combined(self, other: Self, combine: fn(u64, u64) -> u64) -> Self {
-        Self {
-            lost: combine(self.lost, other.lost),
-            delayed: combine(self.delayed, other.delayed),
-            duplicated: combine(self.duplicated, other.duplicated),
-        }
-    }
 }

@@ -1,6 +1,6 @@
 //! The counts of a specification that follows executions.
 
-use super::sums;
+use super::sums::Combine;
 use crate::support::names::{self, Name};
 use serde::{Deserialize, Serialize};
 
@@ -58,8 +58,8 @@ impl SpecCounts {
         self.steps += other.steps;
         self.refused += other.refused;
         self.work += other.work;
-        sums::add_listed(&mut self.actions, &other.actions);
-        sums::add_listed(&mut self.deviations, &other.deviations);
-        sums::add_listed(&mut self.out_of_bounds, &other.out_of_bounds);
+        Combine::Sum.list(&mut self.actions, &other.actions);
+        Combine::Sum.list(&mut self.deviations, &other.deviations);
+        Combine::Sum.list(&mut self.out_of_bounds, &other.out_of_bounds);
     }
 }

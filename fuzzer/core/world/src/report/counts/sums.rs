@@ -1,38 +1,38 @@
-//! Adds and subtracts counts that have keys.
+//! Adds and subtracts counts, so that a type lists its fields once for both.
 
 use std::collections::BTreeMap;
 
-pub(super) fn add<K: Ord + Clone>(sums: &mut BTreeMap<K, u64>, more: &BTreeMap<K, u64>) {
-    for (key, count) in more {
-        *sums.entry(key.clone()).or_default() += count;
-    }
+/// What to make of two counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Combine {
+    Sum,
+    /// The growth of the first since the second. Maps and lists keep only the keys whose counts grew.
+    Increase,
 }
 
-/// The increase of each count that has grown.
-pub(super) fn since<K: Ord>(mut now: BTreeMap<K, u64>, earlier: &BTreeMap<K, u64>) -> BTreeMap<K, u64> {
-    now.retain(|key, count| {
-        *count = count.saturating_sub(earlier.get(key).copied().unwrap_or(0));
-        *count > 0
-    });
-    now
-}
-
-/// Like [`add`], for a list that keeps the order in which its keys first came.
-pub(super) fn add_listed<K: Copy + Eq>(sums: &mut Vec<(K, u64)>, more: &[(K, u64)]) {
-    for &(key, count) in more {
-        match sums.iter_mut().find(|(known, _)| *known == key) {
-            Some((_, sum)) => *sum += count,
-            None => sums.push((key, count)),
+impl Combine {
+    pub(super) fn number(self, count: &mut u64, other: u64) {
+        match self {
+            Self::Sum => *count += other,
+            Self::Increase => *count = count.saturating_sub(other),
         }
     }
-}
 
-/// Like [`since`], for a list.
-pub(super) fn since_listed<K: Eq>(mut now: Vec<(K, u64)>, earlier: &[(K, u64)]) -> Vec<(K, u64)> {
-    now.retain_mut(|(key, count)| {
-        let before = earlier.iter().find(|(known, _)| known == key).map_or(0, |(_, count)| *count);
-        *count = count.saturating_sub(before);
-        *count > 0
-    });
-    now
+    pub(super) fn map<K: Ord + Clone>(self, counts: &mut BTreeMap<K, u64>, other: &BTreeMap<K, u64>) {
+        for (key, count) in other {
+            self.number(counts.entry(key.clone()).or_default(), *count);
+        }
+        counts.retain(|_, count| self == Self::Sum || *count > 0);
+    }
+
+    /// For a list that keeps the order in which its keys first came.
+    pub(super) fn list<K: Copy + Eq>(self, counts: &mut Vec<(K, u64)>, other: &[(K, u64)]) {
+        for &(key, count) in other {
+            match counts.iter_mut().find(|(known, _)| *known == key) {
+                Some((_, known)) => self.number(known, count),
+                None => counts.extend((self == Self::Sum).then_some((key, count))),
+            }
+        }
+        counts.retain(|(_, count)| self == Self::Sum || *count > 0);
+    }
 }

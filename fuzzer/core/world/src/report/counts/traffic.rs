@@ -1,6 +1,6 @@
 //! The counts of the requests and messages of nodes that are processes.
 
-use super::sums;
+use super::sums::Combine;
 use crate::support::names::{self, Name};
 use serde::{Deserialize, Serialize};
 
@@ -49,14 +49,8 @@ impl Traffic {
                 None => self.requests.push(*more),
             }
         }
-        self.messages += other.messages;
-        self.between_nodes += other.between_nodes;
         self.real_time |= other.real_time;
-        self.simulated.0 += other.simulated.0;
-        self.simulated.1 += other.simulated.1;
-        self.after_fault += other.after_fault;
-        sums::add_listed(&mut self.inexact, &other.inexact);
-        sums::add_listed(&mut self.stable_after, &other.stable_after);
+        self.combine(other, Combine::Sum);
         self.stable_after.sort_unstable();
     }
 
@@ -71,18 +65,17 @@ impl Traffic {
             }
             now.asked > 0 || now.succeeded > 0
         });
-        Self {
-            requests: self.requests,
-            messages: self.messages.saturating_sub(earlier.messages),
-            between_nodes: self.between_nodes.saturating_sub(earlier.between_nodes),
-            real_time: self.real_time,
-            simulated: (
-                self.simulated.0.saturating_sub(earlier.simulated.0),
-                self.simulated.1.saturating_sub(earlier.simulated.1),
-            ),
-            after_fault: self.after_fault.saturating_sub(earlier.after_fault),
-            inexact: sums::since_listed(self.inexact, &earlier.inexact),
-            stable_after: sums::since_listed(self.stable_after, &earlier.stable_after),
-        }
+        self.combine(earlier, Combine::Increase);
+        self
+    }
+
+    fn combine(&mut self, other: &Self, how: Combine) {
+        how.number(&mut self.messages, other.messages);
+        how.number(&mut self.between_nodes, other.between_nodes);
+        how.number(&mut self.simulated.0, other.simulated.0);
+        how.number(&mut self.simulated.1, other.simulated.1);
+        how.number(&mut self.after_fault, other.after_fault);
+        how.list(&mut self.inexact, &other.inexact);
+        how.list(&mut self.stable_after, &other.stable_after);
     }
 }

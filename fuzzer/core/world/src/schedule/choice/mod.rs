@@ -13,6 +13,7 @@ pub use kind::{ChoiceKind, On, Role, Row, When};
 use misrule_models::NodeId;
 use outcome::DiskOutcome;
 use serde::{Deserialize, Serialize};
+use server_fault::any_server_fault;
 
 /// Stands for the client of a request that needs no answer. The node gets no [`Call`](crate::Call).
 pub const NO_CLIENT: u8 = u8::MAX;
@@ -276,16 +277,7 @@ impl Choice {
             Self::Clog { .. } => ChoiceKind::Clog,
             Self::Unclog { .. } => ChoiceKind::Unclog,
             Self::Jump { .. } => ChoiceKind::Jump,
-            Self::Pause { .. }
-            | Self::Resume { .. }
-            | Self::Stall { .. }
-            | Self::Disorder { .. }
-            | Self::Kill { .. }
-            | Self::Stop { .. }
-            | Self::ClockJump { .. }
-            | Self::Wipe { .. }
-            | Self::Damage { .. }
-            | Self::Failpoint { .. } => ChoiceKind::Server,
+            any_server_fault!() => ChoiceKind::Server,
         }
     }
 
@@ -310,16 +302,7 @@ impl Choice {
             | Self::Restart { node }
             | Self::Jump { node, .. } => (node, 0),
             Self::Recover { .. } => (0, 0),
-            Self::Pause { node }
-            | Self::Resume { node }
-            | Self::Stall { node, .. }
-            | Self::Disorder { node, .. }
-            | Self::Kill { node }
-            | Self::Stop { node }
-            | Self::ClockJump { node, .. }
-            | Self::Wipe { node }
-            | Self::Damage { node, .. }
-            | Self::Failpoint { node, .. } => (node, self.server_fault().map_or(0, |kind| kind as u8)),
+            any_server_fault!(node) => (node, self.server_fault().map_or(0, |kind| kind as u8)),
         }
     }
 
@@ -339,6 +322,7 @@ impl Choice {
 
     /// The choice's node, or both ends of its link. Nodes in a request's argument or in a recovery's core are
     /// left out.
+    #[expect(clippy::unnested_or_patterns, reason = "a macro gives some of the alternatives")]
     pub fn nodes_mut(&mut self) -> impl Iterator<Item = &mut NodeId> {
         let nodes = match self {
             Self::Deliver(MessageId { from, to, .. })
@@ -358,16 +342,7 @@ impl Choice {
             | Self::CrashAt { node, .. }
             | Self::Restart { node }
             | Self::Jump { node, .. }
-            | Self::Pause { node }
-            | Self::Resume { node }
-            | Self::Stall { node, .. }
-            | Self::Disorder { node, .. }
-            | Self::Kill { node }
-            | Self::Stop { node }
-            | Self::ClockJump { node, .. }
-            | Self::Wipe { node }
-            | Self::Damage { node, .. }
-            | Self::Failpoint { node, .. } => [Some(node), None],
+            | any_server_fault!(node) => [Some(node), None],
             Self::Abandon { .. } | Self::Recover { .. } => [None, None],
         };
         nodes.into_iter().flatten()

@@ -25,6 +25,27 @@ pub enum ServerFault {
     Failpoint,
 }
 
+/// The pattern of all those variants of [`Choice`], with a name for the node. Unlike `_`, it lets the
+/// compiler find each match that lacks a new variant.
+macro_rules! any_server_fault {
+    () => {
+        any_server_fault!(_node)
+    };
+    ($node:ident) => {
+        Choice::Pause { node: $node, .. }
+            | Choice::Resume { node: $node, .. }
+            | Choice::Stall { node: $node, .. }
+            | Choice::Disorder { node: $node, .. }
+            | Choice::Kill { node: $node, .. }
+            | Choice::Stop { node: $node, .. }
+            | Choice::ClockJump { node: $node, .. }
+            | Choice::Wipe { node: $node, .. }
+            | Choice::Damage { node: $node, .. }
+            | Choice::Failpoint { node: $node, .. }
+    };
+}
+pub(crate) use any_server_fault;
+
 /// What follows the node in a fault's line of a schedule.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Value {

@@ -7,6 +7,7 @@ use super::server_faults::print_value;
 use crate::schedule::choice::core::Core;
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::outcome::DiskOutcome;
+use crate::schedule::choice::server_fault::any_server_fault;
 use crate::schedule::choice::{Choice, ChoiceKind, MessageId, NO_CLIENT};
 use crate::schedule::vocabulary::shape::Shape;
 use crate::schedule::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
@@ -71,16 +72,7 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             let draw = vocabulary.draws.get(usize::from(draw)).map_or(unknown.as_str(), |draw| draw.name);
             format!("{word} {} {draw} {value}", number(node))
         }
-        Choice::Pause { node }
-        | Choice::Resume { node }
-        | Choice::Stall { node, .. }
-        | Choice::Disorder { node, .. }
-        | Choice::Kill { node }
-        | Choice::Stop { node }
-        | Choice::ClockJump { node, .. }
-        | Choice::Wipe { node }
-        | Choice::Damage { node, .. }
-        | Choice::Failpoint { node, .. } => format!("{word} {}{}", number(node), print_value(choice)),
+        any_server_fault!(node) => format!("{word} {}{}", number(node), print_value(choice)),
     }
 }
 
@@ -166,22 +158,10 @@ impl<'a> Reader<'_, 'a> {
             ChoiceKind::Request => self.request()?,
             ChoiceKind::Crash => self.crash()?,
             ChoiceKind::Restart => Choice::Restart { node: self.node()? },
-            ChoiceKind::Cut => {
-                let (from, to) = self.link()?;
-                Choice::Cut { from, to }
-            }
-            ChoiceKind::Heal => {
-                let (from, to) = self.link()?;
-                Choice::Heal { from, to }
-            }
-            ChoiceKind::Clog => {
-                let (from, to) = self.link()?;
-                Choice::Clog { from, to }
-            }
-            ChoiceKind::Unclog => {
-                let (from, to) = self.link()?;
-                Choice::Unclog { from, to }
-            }
+            ChoiceKind::Cut => self.link().map(|(from, to)| Choice::Cut { from, to })?,
+            ChoiceKind::Heal => self.link().map(|(from, to)| Choice::Heal { from, to })?,
+            ChoiceKind::Clog => self.link().map(|(from, to)| Choice::Clog { from, to })?,
+            ChoiceKind::Unclog => self.link().map(|(from, to)| Choice::Unclog { from, to })?,
             ChoiceKind::Draw => self.draw()?,
             ChoiceKind::Jump => self.jump()?,
             ChoiceKind::Disk => self.disk()?,

@@ -2,6 +2,7 @@
 
 use super::Environment;
 use crate::schedule::choice::keep::Keep;
+use crate::schedule::choice::server_fault::any_server_fault;
 use crate::schedule::choice::{Choice, ChoiceKind, NO_CLIENT};
 use crate::schedule::vocabulary::TIMERS_MAX;
 use misrule_models::NodeId;
@@ -23,16 +24,7 @@ impl Environment {
         let contract = &self.enabled.contract;
         match choice {
             _ if let Some(why) = self.enabled.exclusion_of(choice) => Err(why),
-            Choice::Pause { .. }
-            | Choice::Resume { .. }
-            | Choice::Stall { .. }
-            | Choice::Disorder { .. }
-            | Choice::Kill { .. }
-            | Choice::Stop { .. }
-            | Choice::ClockJump { .. }
-            | Choice::Wipe { .. }
-            | Choice::Damage { .. }
-            | Choice::Failpoint { .. } => self.enabled.refusal_of(choice).map_or(Ok(()), Err),
+            any_server_fault!() => self.enabled.refusal_of(choice).map_or(Ok(()), Err),
             Choice::Deliver(_) | Choice::Jump { .. } => Ok(()),
             Choice::Timer { node, timer } => self.check_timer(node, timer),
             Choice::Local { node, step } => self.check_local(node, step),

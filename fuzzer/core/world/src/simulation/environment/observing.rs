@@ -19,6 +19,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 /// The state of a world that has an observer, or that ignores the target's checkers.
+#[derive(Default)]
 pub(crate) struct Observing {
     pub(super) observer: Option<Box<dyn Observer>>,
     /// Whether the checker's violations are dropped, and the target's model does not run.
@@ -50,16 +51,7 @@ impl Observing {
         ignores_checkers: bool,
         positions: Option<Vec<u8>>,
     ) -> Self {
-        Self {
-            observer,
-            ignores_checkers,
-            positions,
-            follows: false,
-            resumes: None,
-            first_shown: 0,
-            events: Vec::new(),
-            starts: Vec::new(),
-        }
+        Self { observer, ignores_checkers, positions, ..Self::default() }
     }
 
     pub(super) fn follows_under(&self, watch: Watch) -> bool {

@@ -48,25 +48,30 @@ pub(crate) struct ActiveRecovery {
     pub(super) overflow: u64,
 }
 
+/// Runs code of the checker. The error is its panic.
+fn ask<R>(question: impl FnOnce() -> R) -> Result<R, Violation> {
+    guard(CHECKER, question).map_err(|unwound| checker_violation(*unwound))
+}
+
 /// The checker's measure of the work that is left. `None` if it has none, or panics.
 pub(crate) fn remaining(progress: &dyn Progress) -> Option<u64> {
-    guard(CHECKER, || progress.remaining()).ok()?
+    ask(|| progress.remaining()).ok()?
 }
 
 pub(crate) fn keeps_pace(progress: &dyn Progress) -> bool {
-    guard(CHECKER, || progress.keeps_pace()).unwrap_or(false)
+    ask(|| progress.keeps_pace()).unwrap_or(false)
 }
 
 pub(crate) fn final_read(progress: &dyn Progress) -> Option<u8> {
-    guard(CHECKER, || progress.final_read()).ok()?
+    ask(|| progress.final_read()).ok()?
 }
 
 pub(crate) fn duty(progress: &dyn Progress, operation: u8, node: NodeId) -> Result<Duty, Violation> {
-    guard(CHECKER, || progress.duty(operation, node)).map_err(|unwound| checker_violation(*unwound))
+    ask(|| progress.duty(operation, node))
 }
 
 pub(crate) fn owes(progress: &dyn Progress, operation: u8, argument: u32) -> Result<bool, Violation> {
-    guard(CHECKER, || progress.owes(operation, argument)).map_err(|unwound| checker_violation(*unwound))
+    ask(|| progress.owes(operation, argument))
 }
 
 impl Environment {
@@ -129,8 +134,7 @@ impl Environment {
 
     /// Whether a node runs, but has given up by itself. Fails if the checker panics.
     pub(crate) fn has_stopped(&self, progress: &dyn Progress, node: NodeId) -> Result<bool, Violation> {
-        guard(CHECKER, || self.enabled.is_up(node) && progress.stopped(node))
-            .map_err(|unwound| checker_violation(*unwound))
+        ask(|| self.enabled.is_up(node) && progress.stopped(node))
     }
 
     /// The state of the recovery. Fails if the checker panics.
@@ -142,7 +146,7 @@ impl Environment {
             disk_bytes: self.core_nodes().map(|node| self.disk_bytes(node)).sum(),
             ..Standing::default()
         };
-        let asked = guard(CHECKER, || {
+        ask(|| {
             for node in core.nodes() {
                 if self.enabled.is_up(node) && progress.stopped(node) {
                     standing.stopped |= 1 << node;
@@ -150,22 +154,19 @@ impl Environment {
             }
             // "Every node of the core has made progress" would hold for an empty core.
             standing.progressed = ongoing.core != 0 && progress.progressed();
-        });
-        asked.map_err(|unwound| checker_violation(*unwound))?;
+        })?;
         Ok(standing)
     }
 
     /// The next step, if the checker directs the recovery.
     pub(crate) fn direction(&self, progress: &dyn Progress) -> Option<Direction> {
-        guard(CHECKER, || progress.direct(&self.enabled))
-            .unwrap_or_else(|unwound| Some(Direction::Failed(checker_violation(*unwound))))
+        ask(|| progress.direct(&self.enabled)).unwrap_or_else(|panic| Some(Direction::Failed(panic)))
     }
 
     /// What each node of the core waits for.
     pub(crate) fn waits(&self, progress: &dyn Progress) -> Vec<String> {
         let waits_for = |node| {
-            guard(CHECKER, || progress.waits_for(node))
-                .unwrap_or_else(|_| "what its checker panics about".to_owned())
+            ask(|| progress.waits_for(node)).unwrap_or_else(|_| "what its checker panics about".to_owned())
         };
         self.core_nodes().map(waits_for).collect()
     }

@@ -9,7 +9,7 @@ use crate::processes::inspect::Inspector;
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::schedule::choice::Choice;
 use crate::schedule::vocabulary::Vocabulary;
-use crate::simulation::environment::{Next, TimedRounds, duty, owes};
+use crate::simulation::environment::{Next, TimedRounds, duty, final_read, keeps_pace, owes, remaining};
 use crate::simulation::run::{About, Run, Snapshot};
 use crate::state::disk::CrashStates;
 use crate::state::enabled::Enabled;
@@ -142,35 +142,31 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn standing(&self) -> Result<Standing, Violation> {
-        match self.recovery_query() {
-            Some(recovery_query) => self.env.standing(&recovery_query),
-            None => Ok(Standing::default()),
-        }
+        self.recovery_query().map_or(Ok(Standing::default()), |query| self.env.standing(&query))
     }
 
     fn has_stopped(&self, node: NodeId) -> Result<bool, Violation> {
-        self.recovery_query().map_or(Ok(false), |recovery_query| self.env.has_stopped(&recovery_query, node))
+        self.recovery_query().map_or(Ok(false), |query| self.env.has_stopped(&query, node))
     }
 
     fn remaining(&self) -> Option<u64> {
-        crate::simulation::environment::remaining(&self.recovery_query()?)
+        remaining(&self.recovery_query()?)
     }
 
     fn keeps_pace(&self) -> bool {
-        self.recovery_query()
-            .is_some_and(|recovery_query| crate::simulation::environment::keeps_pace(&recovery_query))
+        self.recovery_query().is_some_and(|query| keeps_pace(&query))
     }
 
     fn final_read(&self) -> Option<u8> {
-        crate::simulation::environment::final_read(&self.recovery_query()?)
+        final_read(&self.recovery_query()?)
     }
 
     fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Violation> {
-        self.recovery_query().map_or(Ok(Duty::None), |recovery_query| duty(&recovery_query, operation, node))
+        self.recovery_query().map_or(Ok(Duty::None), |query| duty(&query, operation, node))
     }
 
     fn owes(&self, operation: u8, argument: u32) -> Result<bool, Violation> {
-        self.recovery_query().map_or(Ok(false), |recovery_query| owes(&recovery_query, operation, argument))
+        self.recovery_query().map_or(Ok(false), |query| owes(&query, operation, argument))
     }
 
     fn direct(&self) -> Option<Direction> {
@@ -181,17 +177,11 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn waits(&self) -> Vec<String> {
-        match self.recovery_query() {
-            Some(recovery_query) => self.env.waits(&recovery_query),
-            None => Vec::new(),
-        }
+        self.recovery_query().map_or_default(|query| self.env.waits(&query))
     }
 
     fn stall(&self) -> String {
-        match self.recovery_query() {
-            Some(recovery_query) => self.env.stall_text(&recovery_query),
-            None => String::new(),
-        }
+        self.recovery_query().map_or_default(|query| self.env.stall_text(&query))
     }
 
     fn take_armed(&mut self) -> u32 {

@@ -246,12 +246,6 @@ impl Enabled {
         &self.capabilities
     }
 
-    /// Whether the target declares that [its nodes are processes](crate::Target::processes()).
-    #[doc(hidden)]
-    pub fn has_processes(&self) -> bool {
-        self.capabilities().starts_programs
-    }
-
     /// The last [reported](crate::Context::tell_timing) state of the system's own clock, if it has one.
     #[doc(hidden)]
     pub fn timing(&self) -> Option<&Timing> {
