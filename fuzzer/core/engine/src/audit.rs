@@ -1,10 +1,10 @@
 //! The persistence audit: the same operations and crash choices under several contracts, to see which
 //! failures a contract that promises too much would hide.
 
-use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
+use crate::execute::{IfDisabled, Mode, TailChooser, execute};
 use crate::execution::{Execution, Unwatched};
 use crate::fingerprint::Fingerprint;
-use misrule_world::{Choice, Contract, FaultProfile, Report, Run, Schedule, Tail, Violation, Watch, mix};
+use misrule_world::{Choice, Contract, FaultProfile, Report, Run, Tail, Violation, Watch, mix};
 
 /// The options of an audit. They are the same for each contract.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,11 +94,17 @@ fn execute_one(
     let seed = mix(options.seed ^ number);
     let left = options.steps.saturating_sub(choices.len() as u32);
     let tail = Tail { seed: mix(seed ^ choices.len() as u64), steps: left, faults: options.faults };
-    let mut tail = TailChooser::of(&Schedule { choices: Vec::new(), tail: Some(tail) });
     let watch = Watch { model: true, ..Watch::default() };
-    let chooser = tail.as_mut().map(|tail| tail as &mut dyn Chooser);
     let mode = Mode { seed: options.seed, watch, if_disabled: IfDisabled::Repair };
-    execute(run, mode, choices, chooser, &mut Unwatched, &mut Report::default(), out);
+    execute(
+        run,
+        mode,
+        choices,
+        Some(&mut TailChooser::new(tail)),
+        &mut Unwatched,
+        &mut Report::default(),
+        out,
+    );
 }
 
 /// Counts the violation of an execution, if there is one.

@@ -4,7 +4,7 @@
 use crate::draw::ChoiceGenerator;
 use crate::execution::{Execution, Unwatched, Watcher};
 use crate::recover::recover;
-use misrule_world::{Choice, Effect, Report, Rng, Run, Schedule, Watch};
+use misrule_world::{Choice, Effect, Report, Rng, Run, Schedule, Tail, Watch};
 
 /// What to do with a choice that cannot apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -188,6 +188,40 @@ pub fn execute_explicit(run: &mut dyn Run, mode: Mode, choices: &[Choice], out: 
     execute(run, mode, choices, None, &mut Unwatched, &mut report, out);
 }
 
+/// Single executions in new buffers, which skip the choices that cannot apply.
+impl Execution {
+    /// Executes these choices.
+    pub fn of(run: &mut dyn Run, seed: u64, watch: Watch, choices: &[Choice]) -> Self {
+        Self::watched(run, seed, watch, choices, &mut Unwatched)
+    }
+
+    /// The same, and shows each step to `watcher`.
+    pub fn watched(
+        run: &mut dyn Run,
+        seed: u64,
+        watch: Watch,
+        choices: &[Choice],
+        watcher: &mut dyn Watcher,
+    ) -> Self {
+        Self::continued(run, seed, watch, choices, None, watcher)
+    }
+
+    /// The same, and goes on with the choices of `chooser`.
+    pub fn continued(
+        run: &mut dyn Run,
+        seed: u64,
+        watch: Watch,
+        choices: &[Choice],
+        chooser: Option<&mut dyn Chooser>,
+        watcher: &mut dyn Watcher,
+    ) -> Self {
+        let mut execution = Self::default();
+        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
+        execute(run, mode, choices, chooser, watcher, &mut Report::default(), &mut execution);
+        execution
+    }
+}
+
 /// Shows a step to the watcher. The watcher sees the violation before it moves from the report to `out`.
 fn notify_watcher(run: &mut dyn Run, watcher: &mut dyn Watcher, report: &mut Report, out: &mut Execution) {
     out.disk_events.insert(run.enabled().last().disk_events);
@@ -227,19 +261,19 @@ pub struct TailChooser {
 impl TailChooser {
     /// The chooser of a schedule's tail, if it has one.
     pub fn of(schedule: &Schedule) -> Option<Self> {
-        schedule.tail.map(|tail| Self {
-            generator: ChoiceGenerator::new(tail.faults),
-            rng: Rng::new(tail.seed),
-            left: tail.steps,
-            started: false,
-        })
+        schedule.tail.map(Self::new)
+    }
+
+    /// The chooser of this tail.
+    pub fn new(Tail { seed, steps, faults }: Tail) -> Self {
+        Self { generator: ChoiceGenerator::new(faults), rng: Rng::new(seed), left: steps, started: false }
     }
 }
 
 impl Chooser for TailChooser {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
-        // The choice generator needs the world's enabled choices, which `of` does not have.
+        // The choice generator needs the world's enabled choices, which `new` does not have.
         if !self.started {
             self.started = true;
             self.generator.reset(run.enabled(), &mut self.rng);

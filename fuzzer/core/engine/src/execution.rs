@@ -40,6 +40,11 @@ impl Execution {
         self.choices.len() as u32 - u32::from(self.recovery.is_some())
     }
 
+    /// Its [steps](Self::steps), with those of its recovery.
+    pub(crate) fn all_steps(&self) -> u32 {
+        self.steps() + self.recovery.map_or(0, |recovered| recovered.steps)
+    }
+
     /// The fingerprint of the violation, if there was one.
     pub fn fingerprint(&self) -> Option<Fingerprint> {
         self.violation.as_ref().map(Fingerprint::of)
@@ -116,9 +121,6 @@ pub trait Watcher {
     /// Called after each step of a recovery, including the one that begins it. The numbers continue those of
     /// [`on_step`](Self::on_step).
     fn on_recovery_step(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
-
-    /// Called when a recovery has made progress, before it probes every kind of request.
-    fn on_progress(&mut self) {}
 
     /// Called when the further steps of a recovery must stay out of the trace hash.
     fn end_hash(&mut self) {}

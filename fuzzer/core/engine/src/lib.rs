@@ -6,7 +6,7 @@
 //! - `execution` is the record of an execution; `source` and `fingerprint` identify a violation.
 //! - `draw` picks random choices, and a `sampler` arranges them into an execution; `fit` follows the choices
 //!   of another build.
-//! - `execute` is the loop. `recover` ends an execution with a check of progress, which `repeats` may
+//! - `execute` is the loop. `recover` ends an execution with a check of progress, which `haste` may
 //!   shorten.
 //! - `replay`, `check`, `audit` and `crash_states` execute schedules, each for one purpose. `nearby` executes
 //!   variations of one.

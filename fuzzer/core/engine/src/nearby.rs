@@ -4,11 +4,10 @@
 //! A candidate is the schedule as a [`Fitter`] follows it, with a few variations. The search is a hill climb:
 //! it keeps variations that score no worse, and starts afresh when it is stuck.
 
-use crate::draw::ChoiceGenerator;
-use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
+use crate::execute::{Chooser, TailChooser};
 use crate::execution::{Execution, Unwatched};
 use crate::fit::{Fitter, Script, Variation};
-use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Schedule, Tail, Watch, mix};
+use misrule_world::{Choice, FaultProfile, Rng, Run, Tail, Watch, mix};
 use std::ops::Range;
 
 /// The search starts afresh after this many candidates without a gain.
@@ -65,16 +64,15 @@ impl<'a> Nearby<'a> {
     pub fn search(self, run: &mut dyn Run, evaluate: &mut dyn FnMut(Candidate<'_>) -> Fitness) {
         let length = self.script.choices().len();
         let mut rng = Rng::new(self.seed);
-        let mut execution = Execution::default();
         let mut best = Best::new(length);
         let mut variations = vec![Variation::None; length];
         let mut tail = 0;
         // A renamed message and a new exchange are common changes, and each affects the whole script.
         let mut first = [Variation::Rename, Variation::Drain].into_iter();
         loop {
-            let fitter = self.execute(run, &variations, tail, &mut rng, &mut execution);
+            let (execution, fitter) = self.execute(run, &variations, tail, &mut rng);
             let (followed, reached) = fitter.progress();
-            let steps = all_steps(&execution);
+            let steps = execution.all_steps();
             let candidate =
                 Candidate { execution: &execution, steps, followed, has_ended: reached == length };
             let Fitness::Partial(part) = evaluate(candidate) else { return };
@@ -92,13 +90,11 @@ impl<'a> Nearby<'a> {
     /// number, so that two builds run the same neighbors.
     pub(crate) fn neighbors(self, run: &mut dyn Run, numbers: Range<u32>, visit: &mut dyn FnMut(&Execution)) {
         let unvaried = Best::new(self.script.choices().len());
-        let mut execution = Execution::default();
         for number in numbers {
             let mut rng = Rng::new(mix(number.into()));
             let variations = unvaried.varied(&mut rng);
             let tail = self.tail(&mut rng);
-            self.execute(run, &variations, tail, &mut rng, &mut execution);
-            visit(&execution);
+            visit(&self.execute(run, &variations, tail, &mut rng).0);
         }
     }
 
@@ -106,54 +102,25 @@ impl<'a> Nearby<'a> {
         if self.has_tails { TAILS[rng.below(TAILS.len() as u32) as usize] } else { 0 }
     }
 
-    /// Executes one candidate, and returns how far it has followed the script.
+    /// Executes one candidate. The fitter that comes with it knows how far it has followed the script.
     fn execute(
         self,
         run: &mut dyn Run,
         variations: &[Variation],
         tail: u32,
         rng: &mut Rng,
-        execution: &mut Execution,
-    ) -> Fitter {
+    ) -> (Execution, Fitter) {
         let Self { script, recovery, seed, watch, .. } = self;
         debug_assert_eq!(variations.len(), script.choices().len(), "each choice has a variation");
-        let mut chooser = VariationChooser {
-            script,
-            variations,
-            fitter: Fitter::default(),
-            generator: ChoiceGenerator::new(FaultProfile::None),
-            rng: Rng::new(rng.next()),
-            tail,
-            has_ended: false,
-        };
-        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
-        let report = &mut Report::default();
-        execute(run, mode, recovery.as_slice(), Some(&mut chooser), &mut Unwatched, report, execution);
+        let tail = TailChooser::new(Tail { seed: rng.next(), steps: tail, faults: FaultProfile::None });
+        let mut chooser =
+            VariationChooser { script, variations, fitter: Fitter::default(), tail, has_ended: false };
+        let execution =
+            Execution::continued(run, seed, watch, recovery.as_slice(), Some(&mut chooser), &mut Unwatched);
         // After a violation the fitter was not called again, so it has not seen the last step.
         chooser.fitter.observe_last_step(run.enabled());
-        chooser.fitter
+        (execution, chooser.fitter)
     }
-}
-
-/// Executes a branch with random faults from the second half of a schedule. A bug is mostly under way there,
-/// and may end in another symptom.
-pub(crate) fn branch(
-    run: &mut dyn Run,
-    mode: Mode,
-    choices: &[Choice],
-    rng: &mut Rng,
-    execution: &mut Execution,
-) {
-    let kept = choices.len() / 2 + rng.below(choices.len().div_ceil(2).max(1) as u32) as usize;
-    let tail = Tail { seed: rng.next(), steps: 16 << rng.below(4), faults: FaultProfile::Default };
-    let mut chooser = TailChooser::of(&Schedule { choices: Vec::new(), tail: Some(tail) });
-    let chooser = chooser.as_mut().map(|chooser| chooser as &mut dyn Chooser);
-    execute(run, mode, &choices[..kept], chooser, &mut Unwatched, &mut Report::default(), execution);
-}
-
-/// The steps of an execution, with those of its recovery.
-pub(crate) fn all_steps(execution: &Execution) -> u32 {
-    execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps)
 }
 
 /// The variations that the search climbs from.
@@ -220,23 +187,18 @@ struct VariationChooser<'a> {
     script: &'a Script,
     variations: &'a [Variation],
     fitter: Fitter,
-    generator: ChoiceGenerator,
-    rng: Rng,
-    tail: u32,
+    tail: TailChooser,
     has_ended: bool,
 }
 
 impl Chooser for VariationChooser<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        let enabled = run.enabled();
         if !self.has_ended {
-            if let Some(choice) = self.fitter.next_with(self.script, self.variations, enabled) {
+            if let Some(choice) = self.fitter.next_with(self.script, self.variations, run.enabled()) {
                 return Some(choice);
             }
             self.has_ended = true;
-            self.generator.reset(enabled, &mut self.rng);
         }
-        self.tail = self.tail.checked_sub(1)?;
-        self.generator.pick(enabled, &mut self.rng)
+        self.tail.next(run)
     }
 }

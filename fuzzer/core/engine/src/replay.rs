@@ -1,7 +1,7 @@
 //! Replay: executes a schedule with everything recorded.
 
 use crate::examination_of;
-use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
+use crate::execute::{Chooser, TailChooser};
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use crate::fingerprint::Fingerprint;
 use crate::target::has_specification;
@@ -162,10 +162,6 @@ impl Watcher for Recording<'_> {
     fn end_hash(&mut self) {
         self.is_hashed = false;
     }
-
-    fn on_progress(&mut self) {
-        self.is_hashed = false;
-    }
 }
 
 /// Executes a schedule under `watch`, and skips the choices that cannot apply.
@@ -192,7 +188,6 @@ pub fn replay_watched(
     keep: bool,
     each: &mut dyn FnMut(u32, &dyn Run, &Step),
 ) -> Replay {
-    let mut execution = Execution::default();
     let vocabulary = run.vocabulary().clone();
     let mut recording = Recording {
         vocabulary,
@@ -202,19 +197,11 @@ pub fn replay_watched(
         trace: Trace::default(),
         each,
     };
-    let mut report = Report::default();
     let mut tail = TailChooser::of(schedule);
     // The hash is made from the trace, so every replay is traced, even if it keeps no steps.
     let watch = Watch { trace: true, ..watch };
-    execute(
-        run,
-        Mode { seed, watch, if_disabled: IfDisabled::Skip },
-        &schedule.choices,
-        tail.as_mut().map(|tail| tail as &mut dyn Chooser),
-        &mut recording,
-        &mut report,
-        &mut execution,
-    );
+    let tail = tail.as_mut().map(|tail| tail as &mut dyn Chooser);
+    let execution = Execution::continued(run, seed, watch, &schedule.choices, tail, &mut recording);
     // Two executions with the same steps and different verdicts must have different hashes.
     if let Some(violation) = &execution.violation {
         let line = format!("failure {} {} {}", violation.checker, violation.property, violation.detail);

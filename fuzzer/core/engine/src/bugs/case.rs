@@ -2,7 +2,6 @@
 
 use super::need::Need;
 use crate::draw::clients::with_operation;
-use crate::execute::{IfDisabled, Mode, apart, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use crate::fit::{Script, renamed};
@@ -54,9 +53,7 @@ impl Bench<'_> {
     }
 
     fn execute(&mut self, watch: Watch, choices: &[Choice]) -> Option<Case> {
-        let mut execution = Execution::default();
-        let mode = Mode { seed: self.seed, watch, if_disabled: IfDisabled::Skip };
-        apart(self.run, |run| execute_explicit(run, mode, choices, &mut execution));
+        let execution = Execution::of(self.run, self.seed, watch, choices);
         Some(Case { watch, ..Case::new(execution.violation?, execution.choices) })
     }
 

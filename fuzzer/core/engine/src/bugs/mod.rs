@@ -12,6 +12,7 @@ mod rule;
 pub use base::OnBase;
 pub use case::{Bench, Case, weakenings};
 pub use need::Need;
+pub(crate) use need::name_of;
 pub use propose::{BUDGET, NEIGHBORS, Neighborhood};
 pub use rule::{Bug, Rule};
 

@@ -49,7 +49,7 @@ pub enum Need {
 }
 
 /// The name of a step's message, timer, local step or operation.
-fn name_of(choice: Choice, names: &Vocabulary) -> Option<&str> {
+pub(crate) fn name_of(choice: Choice, names: &Vocabulary) -> Option<&str> {
     match choice {
         Choice::Deliver(id) => names.kinds.get(usize::from(id.kind)).copied(),
         Choice::Timer { timer, .. } => names.timers.get(usize::from(timer)).copied(),
@@ -130,24 +130,23 @@ impl Need {
 
     /// The setup in which nothing has this need, if it is a matter of the setup and there is such a one.
     pub(super) fn setup_without(&self, target: &Target, setup: &Setup) -> Option<Setup> {
-        match self {
-            Self::Reorder => {
-                let contract = Contract { order: LinkOrder::Fifo, ..setup.contract };
-                Some(Setup { lenses: Vec::new(), contract, ..setup.clone() })
-            }
+        let contract = match self {
+            Self::Reorder => Contract { order: LinkOrder::Fifo, ..setup.contract },
             Self::Contract(word) => {
                 let (_, mild) = HARSH_DISKS.iter().find(|(harsh, _)| harsh == word)?;
-                Some(Setup {
-                    lenses: Vec::new(),
-                    contract: setup.contract.overridden(mild).ok()?,
-                    ..setup.clone()
-                })
+                setup.contract.overridden(mild).ok()?
             }
             Self::Setting { name, .. } => {
-                setup_with(target, setup, name, &Setting::find(&target.settings, name)?.default_value())
+                return setup_with(
+                    target,
+                    setup,
+                    name,
+                    &Setting::find(&target.settings, name)?.default_value(),
+                );
             }
-            Self::Fault(_) | Self::Step { .. } => None,
-        }
+            Self::Fault(_) | Self::Step { .. } => return None,
+        };
+        Some(Setup { lenses: Vec::new(), contract, ..setup.clone() })
     }
 }
 

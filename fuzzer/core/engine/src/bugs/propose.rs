@@ -3,16 +3,17 @@
 use super::case::{Bench, Case, weakenings};
 use super::need::{Need, setup_with};
 use super::rule::Rule;
-use crate::execute::{IfDisabled, Mode, execute};
+use crate::execute::TailChooser;
 use crate::execution::{Execution, Unwatched};
 use crate::fingerprint::Fingerprint;
 use crate::fit::Script;
 use crate::minimize::Budget;
-use crate::nearby::{Nearby, all_steps, branch};
+use crate::nearby::Nearby;
 use crate::watch::{FULL, MODEL, PLAIN};
 use crate::{Source, tactics_of};
 use misrule_world::{
-    Choice, Contract, Keep, LinkOrder, Report, Rng, Setting, SettingKind, Settings, Vocabulary, Watch,
+    Choice, Contract, FaultProfile, Keep, LinkOrder, Rng, Setting, SettingKind, Settings, Tail, Vocabulary,
+    Watch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -206,7 +207,8 @@ impl Bench<'_> {
     /// Runs the neighbors of a schedule, half of them without the model, which would hide later symptoms.
     /// A slow target has none, and neither has a very long execution.
     pub fn neighborhood(&mut self, choices: &[Choice]) -> Option<Neighborhood> {
-        if self.is_slow() || self.cost(choices) * u64::from(NEIGHBORS) > EXPLORED_STEPS {
+        let cost = |run| u64::from(Execution::of(run, self.seed, PLAIN, choices).all_steps());
+        if self.is_slow() || cost(&mut *self.run) * u64::from(NEIGHBORS) > EXPLORED_STEPS {
             return None;
         }
         let mut near = Neighborhood::default();
@@ -219,24 +221,25 @@ impl Bench<'_> {
         Some(near)
     }
 
-    /// The steps of a schedule's execution, with those of its liveness phase.
-    fn cost(&mut self, choices: &[Choice]) -> u64 {
-        let mut execution = Execution::default();
-        let mode = Mode { seed: self.seed, watch: PLAIN, if_disabled: IfDisabled::Skip };
-        execute(self.run, mode, choices, None, &mut Unwatched, &mut Report::default(), &mut execution);
-        u64::from(all_steps(&execution))
-    }
-
-    /// Runs random branches from a schedule, to find further symptoms of its bug.
+    /// Runs branches with random faults from the second half of a schedule. Its bug is mostly under way
+    /// there, and may end in another symptom.
     pub fn branches(&mut self, choices: &[Choice]) -> Neighborhood {
         let mut found = Neighborhood::default();
         let mut rng = Rng::new(self.seed);
-        let mut execution = Execution::default();
         let affordable = EXPLORED_STEPS as usize / choices.len().max(1);
         for number in 0..if self.is_slow() { 0 } else { BRANCHES.min(affordable) } {
             let watch = [FULL, MODEL, PLAIN][number % 3];
-            let mode = Mode { seed: self.seed, watch, if_disabled: IfDisabled::Skip };
-            branch(self.run, mode, choices, &mut rng, &mut execution);
+            let kept = choices.len() / 2 + rng.below(choices.len().div_ceil(2).max(1) as u32) as usize;
+            let tail = Tail { seed: rng.next(), steps: 16 << rng.below(4), faults: FaultProfile::Default };
+            let tail = &mut TailChooser::new(tail);
+            let execution = Execution::continued(
+                self.run,
+                self.seed,
+                watch,
+                &choices[..kept],
+                Some(tail),
+                &mut Unwatched,
+            );
             found.add(&execution, watch);
         }
         found

@@ -3,7 +3,7 @@
 mod spec;
 
 use crate::examination_of;
-use crate::execute::{Chooser, IfDisabled, Mode, execute};
+use crate::execute::Chooser;
 use crate::execution::{Execution, Unwatched, Watcher};
 use crate::source::Source;
 use crate::target::has_specification;
@@ -79,11 +79,11 @@ struct Drain(u32);
 /// Enough for the messages in flight to have their effect. More would start to find unrelated bugs.
 const DRAINED_MAX: u32 = 32;
 
-impl Drain {
-    /// The deliveries that may follow an execution. A recovery ends a schedule, so none can follow it.
-    fn after(execution: &Execution) -> Self {
-        Self(if execution.recovery.is_some() { 0 } else { DRAINED_MAX })
-    }
+/// Executes the choices of `first` without the model and the specification, and lets the messages in flight
+/// arrive. A recovery ends a schedule, so no delivery can follow it.
+fn drained(run: &mut dyn Run, seed: u64, choices: &[Choice], first: &Execution) -> Execution {
+    let drain = &mut Drain(if first.recovery.is_some() { 0 } else { DRAINED_MAX });
+    Execution::continued(run, seed, PLAIN, choices, Some(drain), &mut Unwatched)
 }
 
 impl Chooser for Drain {
@@ -164,13 +164,9 @@ fn by_checkers(
     let source = Source::of(violation);
     let before = run.about().tally;
     let mut watch = PropertyWatch::default();
-    let mut first = Execution::default();
-    let mut second = Execution::default();
-    let mut report = Report::default();
-    let mode = Mode { seed, watch: watched, if_disabled: IfDisabled::Skip };
-    execute(run, mode, choices, None, &mut watch, &mut report, &mut first);
+    let first = Execution::watched(run, seed, watched, choices, &mut watch);
     let after = watch.tally(run);
-    execute(run, mode, choices, None, &mut Unwatched, &mut report, &mut second);
+    let second = Execution::of(run, seed, watched, choices);
     // All evidence below comes from replays, so it is worthless if they differ.
     if first.choices != second.choices || first.violation != second.violation {
         return (Class::Adapter, "two replays in a row differ".to_owned());
@@ -197,9 +193,7 @@ fn by_checkers(
         }
         // The mapping may be wrong. So let the messages in flight arrive, and see whether a checker that
         // needs no mapping fails too.
-        let mut drain = Drain::after(&first);
-        let mode = Mode { watch: PLAIN, ..mode };
-        execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut report, &mut second);
+        let second = drained(run, seed, choices, &first);
         // A violation that shows without the model comes from a checker of the target that shares a name with
         // ours.
         if second.violation.as_ref() != Some(violation) {

@@ -1,20 +1,17 @@
 //! Uses a TLA+ specification as further evidence for the cause of a failure.
 
-use super::{Class, Drain, PropertyWatch, by_model};
-use crate::execute::{IfDisabled, Mode, execute};
-use crate::execution::{Execution, Unwatched};
+use super::{Class, PropertyWatch, by_model, drained};
+use crate::execution::Execution;
 use crate::source::Source;
-use crate::watch::{PLAIN, SPEC};
+use crate::watch::SPEC;
 use misrule_world::observe::{SpecCounts, error_of};
-use misrule_world::{Choice, Report, Run, Violation};
+use misrule_world::{Choice, Run, Violation};
 
 /// Executes the choices with the specification. Returns the execution and the specification's counts for it.
 fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecCounts) {
     let before = run.about().tally.spec.unwrap_or_default();
     let mut watch = PropertyWatch::default();
-    let mut execution = Execution::default();
-    let mode = Mode { seed, watch: SPEC, if_disabled: IfDisabled::Skip };
-    execute(run, mode, choices, None, &mut watch, &mut Report::default(), &mut execution);
+    let execution = Execution::watched(run, seed, SPEC, choices, &mut watch);
     (execution, watch.tally(run).spec.unwrap_or_default().since(&before))
 }
 
@@ -42,7 +39,7 @@ pub(super) fn of_spec_violation(
     choices: &[Choice],
 ) -> (Class, String) {
     let (first, counts) = follow(run, seed, choices);
-    let (mut second, _) = follow(run, seed, choices);
+    let (second, _) = follow(run, seed, choices);
     if first.choices != second.choices || first.fingerprint() != second.fingerprint() || second.ended_early {
         return (Class::Adapter, "two replays in a row differ".to_owned());
     }
@@ -61,9 +58,7 @@ pub(super) fn of_spec_violation(
     }
     // The mapping may be wrong. So let the messages in flight arrive, and see whether another checker fails
     // too.
-    let mut drain = Drain::after(&first);
-    let mode = Mode { seed, watch: PLAIN, if_disabled: IfDisabled::Skip };
-    execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut Report::default(), &mut second);
+    let second = drained(run, seed, choices, &first);
     // The execution was cut short, so the source of the violation is the only evidence.
     if second.ended_early {
         return super::of_processes(violation);

@@ -59,7 +59,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let of_violator =
         (0..=last).rev().filter(|at| trace.steps[*at].details.node == trace.steps[last].details.node);
     let late = of_violator.take(RECENT).find_map(|at| late::overtaken(trace, at));
-    let passing = passing::nearest(run, seed, replay, late.as_ref());
+    let passing = passing::by_one_change(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);
     steps.extend(passing.iter().flat_map(|passing| passing.change.steps()));
     steps.extend(steps::of_delayed_choices(trace));

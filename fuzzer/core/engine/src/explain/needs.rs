@@ -1,7 +1,6 @@
 //! What a failure needs: the faults of its schedule, and the links that must reorder messages. If the
 //! schedule is minimal, the failure needs every one of its faults.
 
-use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::Replay;
 use crate::watch::{FULL, watches};
@@ -76,15 +75,11 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
 /// The watch with the most checkers that still reproduces the failure. One checker may hide another, so it
 /// need not be [`FULL`].
 fn reproducing_watch(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
-    let mut execution = Execution::default();
-    for &watch in watches(run).iter().rev() {
-        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
-        execute_explicit(run, mode, &replay.choices, &mut execution);
-        if execution.fingerprint() == replay.fingerprint() {
-            return watch;
-        }
-    }
-    FULL
+    let mut watches = watches(run).iter().rev().copied();
+    let shows = |watch: &Watch| {
+        Execution::of(run, seed, *watch, &replay.choices).fingerprint() == replay.fingerprint()
+    };
+    watches.find(shows).unwrap_or(FULL)
 }
 
 /// Whether the same property fails if the link `of` keeps order: before each message that the schedule takes
@@ -113,9 +108,7 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     if is_same {
         return true;
     }
-    let mut execution = Execution::default();
-    let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
-    execute_explicit(run, mode, &choices, &mut execution);
+    let execution = Execution::of(run, seed, watch, &choices);
     // An execution that was cut short does not prove that reordering is needed.
     if execution.ended_early {
         return true;

@@ -1,8 +1,8 @@
-//! The nearest schedule that does not fail: two steps in another order, or a crash that loses nothing.
+//! The one change that makes a failing schedule pass: two steps in another order, or a crash that loses
+//! nothing. Nothing is drawn or repaired, so that the change alone explains the difference.
 
 use super::Late;
 use crate::examination_of;
-use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::{Replay, Trace, replay};
 use crate::watch::FULL;
@@ -70,35 +70,11 @@ pub struct Passing {
     pub trace: Trace,
 }
 
-struct Search<'a> {
-    run: &'a mut dyn Run,
-    seed: u64,
-    choices: &'a [Choice],
-    left: u32,
-    execution: Execution,
-}
-
-impl Search<'_> {
-    /// Whether the changed schedule passes without skipping a choice.
-    fn passes(&mut self, change: Change) -> bool {
-        if self.left == 0 {
-            return false;
-        }
-        let choices = change.apply(self.choices);
-        let mode = Mode { seed: self.seed, watch: FULL, if_disabled: IfDisabled::Skip };
-        execute_explicit(self.run, mode, &choices, &mut self.execution);
-        let recovery = self.execution.recovery.map_or(0, |recovery| recovery.steps);
-        self.left = self.left.saturating_sub(self.execution.steps() + recovery + 1);
-        // A schedule that skips a choice may pass only because of that.
-        self.execution.drift.is_empty() && self.execution.violation.is_none() && !self.execution.ended_early
-    }
-}
-
-/// Finds the nearest schedule that passes. It tries in this order, each from the failure backward: a late
-/// message arrives in time, a crash loses nothing, a node swaps two steps.
+/// Finds a change with which the schedule passes. It tries in this order, each from the failure backward: a
+/// late message arrives in time, a crash loses nothing, a node swaps two steps.
 ///
 /// It never deletes a step. The schedule is minimal, so any deletion is already known to make it pass.
-pub(super) fn nearest(
+pub(super) fn by_one_change(
     run: &mut dyn Run,
     seed: u64,
     failing: &Replay,
@@ -124,9 +100,16 @@ pub(super) fn nearest(
     let swaps = (1..=steps).rev().filter_map(swapped);
     let mut candidates = in_time.into_iter().chain(lossless).chain(swaps);
     let usual = if run.enabled().has_long_calls() { STEPS_OF_SERVICES } else { STEPS };
-    let left = examination_of(run).passing_steps_max.unwrap_or(usual);
-    let mut search = Search { run, seed, choices, left, execution: Execution::default() };
-    let change = candidates.find(|change| search.passes(*change))?;
+    let mut left = examination_of(run).passing_steps_max.unwrap_or(usual);
+    let change = loop {
+        let change = candidates.next().filter(|_| left > 0)?;
+        let execution = Execution::of(run, seed, FULL, &change.apply(choices));
+        left = left.saturating_sub(execution.all_steps() + 1);
+        // A schedule that skips a choice may pass only because of that.
+        if execution.drift.is_empty() && execution.violation.is_none() && !execution.ended_early {
+            break change;
+        }
+    };
     let schedule = Schedule { choices: change.apply(choices), tail: None };
     let passing = replay(run, seed, &schedule, FULL, true, &mut |_, _| {});
     // Processes may fail this time, although they have just passed.

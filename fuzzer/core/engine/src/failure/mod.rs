@@ -10,7 +10,6 @@ use crate::bugs::{Case, Excuse, OnBase};
 use crate::capture::Capture;
 use crate::classify::{Class, classify, of_processes};
 use crate::examination_of;
-use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use crate::minimize::{
@@ -186,12 +185,8 @@ impl Failure {
         should_continue: &mut ShouldContinue<'_>,
     ) -> Self {
         if captured.is_some() || examination_of(run).captures_failures {
-            return Self::as_captured(violation, found, captured).shortened(
-                run,
-                seed,
-                budget,
-                should_continue,
-            );
+            let failure = Self::as_captured(violation, found, captured);
+            return failure.shortened(run, seed, budget, should_continue);
         }
         let fingerprint = Fingerprint::of(&violation);
         let ends_like = found.last().copied().filter(|_| keeps_end);
@@ -247,9 +242,7 @@ impl Failure {
             failure.minimized = minimized.choices;
             failure.captured_minimized = Some(capture);
         }
-        let (class, evidence) = classify(run, seed, &failure.violation, &failure.minimized);
-        failure.class = class;
-        failure.evidence = evidence;
+        (failure.class, failure.evidence) = classify(run, seed, &failure.violation, &failure.minimized);
         failure
     }
 
@@ -289,10 +282,7 @@ impl Failure {
             return Self::as_found(violation, found, Class::Adapter, evidence);
         };
         // The message names nodes and values, so it must come from the minimized schedule.
-        let mut execution = Execution::default();
-        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
-        execute_explicit(run, mode, &minimized.choices, &mut execution);
-        let violation = execution.violation.unwrap_or(violation);
+        let violation = Execution::of(run, seed, watch, &minimized.choices).violation.unwrap_or(violation);
         let (class, evidence) = classify(run, seed, &violation, &minimized.choices);
         let fingerprint = Fingerprint::of(&violation);
         Self {

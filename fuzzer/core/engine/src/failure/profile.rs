@@ -3,8 +3,8 @@
 //! Minimized schedules of one bug differ too: one has a heartbeat where another has a request. So the kinds
 //! need only be mostly the same, and requests count as alike if one can replace the other.
 
+use crate::bugs::name_of;
 use crate::draw::clients::with_operation;
-use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use crate::minimize::item::faults;
@@ -60,16 +60,16 @@ impl Profile {
 }
 
 fn kinds(names: &Vocabulary, choices: &[Choice]) -> Kinds {
-    let name = |names: &[&str], at: u8| names.get(usize::from(at)).map(|name| (*name).to_owned());
-    let kind = |choice: &Choice| match *choice {
-        Choice::Deliver(id) => name(&names.kinds, id.kind).map(Kind::Message),
-        Choice::Timer { timer, .. } => name(&names.timers, timer).map(Kind::Timer),
-        Choice::Local { step, .. } => name(&names.locals, step).map(Kind::Local),
-        Choice::Request { operation, .. } => {
-            names.operations.get(usize::from(operation)).map(|it| Kind::Request(it.name.to_owned()))
+    let kind = |choice: &Choice| {
+        let name = name_of(*choice, names).map(str::to_owned);
+        match choice {
+            Choice::Deliver(_) => name.map(Kind::Message),
+            Choice::Timer { .. } => name.map(Kind::Timer),
+            Choice::Local { .. } => name.map(Kind::Local),
+            Choice::Request { .. } => name.map(Kind::Request),
+            Choice::Recover { .. } => Some(Kind::Recovery),
+            _ => None,
         }
-        Choice::Recover { .. } => Some(Kind::Recovery),
-        _ => None,
     };
     choices.iter().filter_map(kind).collect()
 }
@@ -102,10 +102,8 @@ fn with_other_operations(
         return Vec::new();
     }
     let watches = watches(run);
-    let mut execution = Execution::default();
     let mut fails = |watch, choices: &[Choice]| {
-        execute_explicit(run, Mode { seed, watch, if_disabled: IfDisabled::Skip }, choices, &mut execution);
-        execution.fingerprint() == Some(fingerprint)
+        Execution::of(run, seed, watch, choices).fingerprint() == Some(fingerprint)
     };
     let Some(&watch) = watches.iter().find(|watch| fails(**watch, choices)) else { return Vec::new() };
     let mut left = REPLACEMENTS_MAX;

@@ -12,6 +12,11 @@ impl Minimizer<'_> {
         self.fails_with(candidate, &mut |_| None)
     }
 
+    /// Whether the items fail in the wanted way with the least repair, however long they run.
+    pub(super) fn fails_as_is(&mut self, items: &[Item]) -> bool {
+        self.fails(&Candidate::of(items, Repair::InFront, usize::MAX))
+    }
+
     /// Whether a candidate fails in the wanted way. `pick` fills its gaps.
     pub(super) fn fails_with(&mut self, candidate: &Candidate<'_>, pick: &mut Pick<'_>) -> bool {
         let fails = match &mut self.executor {

@@ -2,7 +2,6 @@
 //!
 //! The minimizer reveals no such schedule until it has failed in a complete execution, from the boot on.
 
-use super::candidate::{Candidate, Repair};
 use super::item::{Item, choices_of, items_of};
 use super::{Minimized, Minimizer};
 use crate::haste::{Haste, without_haste};
@@ -61,7 +60,7 @@ impl Minimizer<'_> {
     /// Goes on from a schedule if it fails without an early verdict and without a snapshot.
     fn fails_completely(&mut self, items: &[Item]) -> bool {
         let prefixes = self.items.prefixes.take();
-        let fails = without_haste(|| self.fails(&Candidate::of(items, Repair::InFront, usize::MAX)));
+        let fails = without_haste(|| self.fails_as_is(items));
         self.items.prefixes = prefixes;
         if fails {
             self.accept();

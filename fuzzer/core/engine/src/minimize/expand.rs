@@ -3,7 +3,6 @@
 //! A schedule with such a choice looks short. But it hides which of the requests the failure needs.
 
 use super::Minimizer;
-use super::candidate::{Candidate, Repair};
 use super::item::items_of;
 use crate::tactics_of;
 
@@ -17,8 +16,7 @@ impl Minimizer<'_> {
     /// current schedule must be minimal, and the result is minimal too.
     pub(super) fn expand(&mut self) {
         let Some(unrolled) = tactics_of(self.enabled()).unrolled(self) else { return };
-        if self.exhausted() || !self.fails(&Candidate::of(&items_of(&unrolled), Repair::InFront, usize::MAX))
-        {
+        if self.exhausted() || !self.fails_as_is(&items_of(&unrolled)) {
             return;
         }
         let best = self.best.clone();

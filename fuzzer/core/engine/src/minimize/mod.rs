@@ -17,9 +17,9 @@ mod confirm;
 mod delete;
 mod expand;
 pub(crate) mod item;
+mod local_search;
 mod missing;
 mod mutate;
-mod nearby;
 mod nodes;
 mod order;
 mod paced;
@@ -38,7 +38,7 @@ use crate::fingerprint::Fingerprint;
 use crate::haste::Haste;
 use crate::replay::Trace;
 use crate::{examination_of, tactics_of};
-use candidate::{Candidate, ItemRun, Repair};
+use candidate::ItemRun;
 use confirm::Confirmed;
 use item::{Item, choices_of, items_of};
 use misrule_world::{Choice, Enabled, Run, Violation, Watch};
@@ -82,7 +82,7 @@ impl Attempts<'_> {
 
     /// The best schedule so far.
     pub fn choices(&self) -> Vec<Choice> {
-        self.best.iter().map(|item| item.choice).collect()
+        choices_of(self.best)
     }
 }
 
@@ -134,8 +134,7 @@ pub fn minimize(
         return Some(minimized);
     }
     // Snapshots are only a cache, so the result must fail from the start too.
-    let best = items_of(&minimized.choices);
-    if search.fails(&Candidate::of(&best, Repair::InFront, usize::MAX)) || search.items.was_cut_short() {
+    if search.fails_as_is(&items_of(&minimized.choices)) || search.items.was_cut_short() {
         return Some(minimized);
     }
     search.start_over(choices)?;
@@ -274,8 +273,7 @@ impl<'a> Minimizer<'a> {
 
     /// The first execution shows that the failure repeats, and tells which step sent each message.
     fn start(&mut self) -> Option<()> {
-        let found = self.current.clone();
-        if !self.fails(&Candidate::of(&found, Repair::InFront, usize::MAX)) {
+        if !self.fails_as_is(&self.current.clone()) {
             return None;
         }
         self.begin();
@@ -333,7 +331,7 @@ impl<'a> Minimizer<'a> {
         }
         self.reduce_coarsely();
         self.reduce();
-        self.search_nearby();
+        self.search_locally();
         self.delete_singly()
     }
 

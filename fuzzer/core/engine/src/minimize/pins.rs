@@ -5,7 +5,6 @@
 //! puts a *pin* before each such step: a [`Choice::Draw`] with the value that the step had. Pins do not count
 //! as steps, and are deleted with their step. In the end, the failure needs few of them.
 
-use super::candidate::{Candidate, Repair};
 use super::item::Item;
 use super::{Executor, Minimizer};
 use crate::replay::{Step, replay};
@@ -29,7 +28,7 @@ impl Minimizer<'_> {
     /// Reduces with pinned draws. Then deletes the pins that are not needed.
     pub(super) fn reduce_pinned(&mut self) {
         let pinned = self.pinned(&self.choices());
-        if self.exhausted() || !self.fails(&Candidate::of(&pinned, Repair::InFront, usize::MAX)) {
+        if self.exhausted() || !self.fails_as_is(&pinned) {
             return;
         }
         self.accept();

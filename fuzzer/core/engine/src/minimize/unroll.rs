@@ -3,10 +3,8 @@
 //! A recovery counts as one choice, so a schedule that ends in one looks short. But it hides which of its
 //! steps the failure needs, and it keeps faults that only stop it from delivering a message.
 
-use super::candidate::{Candidate, Repair};
 use super::item::items_of;
 use super::{Executor, Minimizer};
-use crate::execute::{IfDisabled, Mode, execute};
 use crate::execution::{Execution, RecoveryEnd, Watcher};
 use misrule_world::{Choice, Report, Run};
 
@@ -31,9 +29,8 @@ impl Minimizer<'_> {
         if self.items.recovery_end() != Some(RecoveryEnd::Failed) || self.is_slow() || self.exhausted() {
             return;
         }
-        let mode = Mode { seed: wanted.seed, watch: wanted.watch, if_disabled: IfDisabled::Skip };
         let mut steps = Steps(Vec::new());
-        execute(self.run, mode, &found, None, &mut steps, &mut Report::default(), &mut Execution::default());
+        Execution::watched(self.run, wanted.seed, wanted.watch, &found, &mut steps);
         self.spend((before.len() + steps.0.len()) as u64);
         // The candidate skips those of these that have healed already.
         let heals = before.iter().filter_map(|choice| match *choice {
@@ -43,7 +40,7 @@ impl Minimizer<'_> {
         });
         let unrolled: Vec<Choice> =
             before.iter().copied().chain(heals).chain(steps.0.into_iter().skip(1)).collect();
-        if self.fails(&Candidate::of(&items_of(&unrolled), Repair::InFront, usize::MAX)) {
+        if self.fails_as_is(&items_of(&unrolled)) {
             self.begin();
         }
     }

@@ -48,7 +48,7 @@ impl Driver<'_> {
     pub(super) fn probe_operations(&mut self) -> Result<(), Stop> {
         // A policy without an operation promises nothing to clients.
         let Some(usual) = self.policy.operation.filter(|_| self.promised) else { return Ok(()) };
-        self.watcher.on_progress();
+        self.watcher.end_hash();
         self.policy.steps_max = self.policy.steps_max.saturating_add(self.steps);
         match self.read_each_key().and_then(|()| self.probe_each_operation(usual)) {
             // `Progressed` here means that the step limit ended the probes early.

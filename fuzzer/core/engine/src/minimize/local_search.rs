@@ -3,6 +3,9 @@
 //! A mutant that fails and is not longer replaces the schedule, so that one change may prepare the next. A
 //! longer one gets a chance if it lacks some step of the schedule: then it fails in a new way, and may reduce
 //! further.
+//!
+//! Its mutants move, copy and renumber steps to get away from the schedule. [`Nearby`](crate::Nearby) does
+//! the opposite: it keeps the order of a schedule, and follows it as closely as the build allows.
 
 use super::candidate::{Candidate, Repair};
 use super::item::Item;
@@ -90,7 +93,7 @@ impl Minimizer<'_> {
         }
     }
 
-    pub(super) fn search_nearby(&mut self) {
+    pub(super) fn search_locally(&mut self) {
         let (mut rng, mut picker) = self.rng_and_picker();
         let mut gained = self.steps;
         while self.steps - gained < self.patience(self.best.len()) && !self.exhausted() {
