@@ -3,7 +3,7 @@
 use crate::behavior::{Digests, StepDigest};
 use crate::coverage::Point;
 use crate::observed::Observed;
-use misrule_engine::{Chooser, Combination, Execution, Fitter, IfDisabled, Mode, Script, Watcher, execute};
+use misrule_engine::{Chooser, Combination, Execution, Fitter, Script, Watcher};
 use misrule_world::{Choice, Key, Report, Run, Setup, Vocabulary, Watch};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
@@ -82,10 +82,8 @@ impl Find {
     /// Replays the find, to record its digests. It may have begun from a snapshot, and hashing each step of
     /// each execution would slow the search.
     pub(crate) fn record_digests(&mut self, run: &mut dyn Run) {
-        let mode = Mode { seed: self.draws, watch: Watch::default(), if_disabled: IfDisabled::Skip };
         let mut digests = Digests::default();
-        let mut execution = Execution::default();
-        execute(run, mode, &self.choices, None, &mut digests, &mut Report::default(), &mut execution);
+        let execution = Execution::watched(run, self.draws, Watch::default(), &self.choices, &mut digests);
         // If the target is not deterministic, the digests may belong to other steps.
         if execution.choices == self.choices {
             self.digests = digests.0;
@@ -161,12 +159,10 @@ impl Seed {
     pub fn measure(&self, run: &mut dyn Run, setup: &Setup, alive: &mut dyn FnMut()) -> (Find, Execution) {
         let model = misrule_models::has_model_lens(&setup.lenses);
         let watch = Watch { keys: true, model, ..Watch::default() };
-        let mode = Mode { seed: self.draws, watch, if_disabled: IfDisabled::Skip };
         let mut fitted = Fitted { script: &self.script, fitter: Fitter::default() };
         let mut reached =
             Reached { points: Vec::new(), seen: FxHashSet::default(), digests: Digests::default(), alive };
-        let mut execution = Execution::default();
-        execute(run, mode, &[], Some(&mut fitted), &mut reached, &mut Report::default(), &mut execution);
+        let execution = Execution::continued(run, self.draws, watch, &[], Some(&mut fitted), &mut reached);
         let find = Find {
             draws: self.draws,
             combination: self.combination,

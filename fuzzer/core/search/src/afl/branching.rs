@@ -1,14 +1,33 @@
 //! The mutators of guided search. `rewind` picks a point near the step that reached a cell, and the others
 //! stack on it.
 
-use super::context::{Branching, Context};
+use super::Settings;
 use super::input::{Candidate, Place};
-use crate::archive::Exemplar;
+use super::turn::Turn;
+use crate::archive::{Archive, Exemplar};
 use crate::hill_climbing::{Attempt, draw_aim};
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
 use crate::strategy::Part;
 use misrule_engine::sampler::{Chance, one_of, small};
 use misrule_world::{Rng, mix};
+
+/// Changes an input, and says whether it did.
+type Branching = fn(&mut Candidate, &mut Context<'_>) -> bool;
+
+/// What a mutator can read, and its RNG.
+pub(super) struct Context<'a> {
+    pub(super) archive: &'a Archive,
+    pub(super) turn: &'a Turn,
+    pub(super) settings: &'a Settings,
+    pub(super) rng: Rng,
+}
+
+impl Context<'_> {
+    /// Whether the strategy leaves this part out.
+    fn lacks(&self, part: Part) -> bool {
+        self.settings.without == Some(part)
+    }
+}
 
 /// The mutators with their names, in the order in which they apply.
 pub(super) const BRANCHING: [(&str, Branching); 7] = [
@@ -147,7 +166,7 @@ fn draw_place_in_code(cx: &mut Context<'_>) -> u64 {
     let all = cx.archive.cells_of(cx.turn.facet).iter().map(cell);
     let of_step: Vec<_> = all.filter(|cell| cell.is_reached_at(cx.turn.exemplar.point)).collect();
     let drawn = of_step.get(cx.rng.below(of_step.len() as u32) as usize).copied();
-    drawn.unwrap_or(cell(&cx.turn.cell)).as_key().code
+    drawn.unwrap_or(cell(&cx.turn.cell)).key.code
 }
 
 /// Puts a fault inside the cell's step, if that step writes to disk, or the cell is a place in the code.

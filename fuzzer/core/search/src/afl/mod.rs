@@ -5,7 +5,6 @@ mod boot_seeds;
 mod branching;
 mod climbing;
 mod clock;
-mod context;
 mod executor;
 mod feedback;
 mod input;
@@ -30,6 +29,7 @@ use crate::strategy::{Plan, Source, Strategy, steps_cost};
 use crate::summary::Summary;
 use crate::varying::{CombinationSampler, Worlds};
 use boot_seeds::BootSeeds;
+use branching::BRANCHING;
 use climbing::{root_mutations, turn_of, with_climber};
 use executor::WorldExecutor;
 use feedback::{CellFeedback, FailureFeedback};
@@ -138,18 +138,7 @@ impl<'a> FuzzLoop<'a> {
     fn build(start: Start<'a>) -> Result<Self, Error> {
         /// LibAFL numbers its stages in a `static mut`, and tests run campaigns on several threads.
         static NUMBERING: Mutex<()> = Mutex::new(());
-        let Start {
-            worlds,
-            strategy,
-            settings,
-            archive,
-            seen,
-            focus,
-            snapshots,
-            campaign,
-            generation,
-            shard,
-        } = start;
+        let Start { settings, archive, campaign, generation, .. } = start;
         let varied = &campaign.options.varied;
         let depth_max = if settings.is_guided { settings.steps_max } else { 0 };
         let climber =
@@ -166,7 +155,7 @@ impl<'a> FuzzLoop<'a> {
         let corpus = InMemoryCorpus::new();
         let solutions = InMemoryCorpus::new();
         let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
-        let scheduler = CellScheduler::new(settings, observer.handle(), focus);
+        let scheduler = CellScheduler::new(settings, observer.handle(), start.focus);
         let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
         for recipe in archive.kept() {
             let id = state.corpus_mut().add(Testcase::new(Candidate::kept(recipe.clone())))?;
@@ -174,15 +163,23 @@ impl<'a> FuzzLoop<'a> {
         }
         state.add_metadata(archive);
         state.add_metadata(climber);
-        state.add_metadata(seen);
-        let stack = Stack::new(&settings);
-        let yields = stack.names().map(MutatorYield::new).collect();
+        state.add_metadata(start.seen);
+        let stack = Stack(settings);
+        let mutators = BRANCHING.iter().filter(|_| settings.is_guided);
+        let yields = mutators.map(|(name, _)| MutatorYield::new(name)).collect();
         let _numbering = NUMBERING.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(Self {
             state,
             manager: NopEventManager::new(),
             fuzzer,
-            executor: WorldExecutor::new(worlds, strategy, settings, observer, snapshots, campaign),
+            executor: WorldExecutor::new(
+                start.worlds,
+                start.strategy,
+                settings,
+                observer,
+                start.snapshots,
+                campaign,
+            ),
             // One stage runs one execution, so that budgets and the crash journal count executions exactly.
             // The scheduler stays with a cell until its turn is over.
             stages: (StdMutationalStage::with_max_iterations(stack, NonZeroUsize::MIN), ()),
@@ -193,7 +190,7 @@ impl<'a> FuzzLoop<'a> {
             fresh: 0,
             boot_seeds: settings
                 .copier
-                .map(|copier| BootSeeds::new(copier, settings.draw_seed, generation, shard)),
+                .map(|copier| BootSeeds::new(copier, settings.draw_seed, generation, start.shard)),
             is_done: false,
         })
     }
@@ -333,22 +330,18 @@ impl<'a> FuzzLoop<'a> {
         self.executor.worlds.current()
     }
 
-    /// Adds the counts of all worlds to the task's.
+    /// Adds the counts of all worlds and mutators to the task's.
     pub(crate) fn close(&self, summary: &mut Summary) {
         // The open worlds come first, because they determine the order of the named counts.
         self.executor.worlds.all().for_each(|run| summary.close(&Counts::of(run)));
         summary.close(&self.executor.closed);
         summary.has_withdrawn = self.state.metadata::<Seen>().is_ok_and(|seen| seen.has_withdrawn);
+        summary.mutators.clone_from(&self.yields);
         summary.functions.clone_from(&self.executor.functions.coverage);
     }
 
     /// Whether an execution of this task has reached a goal.
     pub(crate) fn has_reached(&self, goal: &str) -> bool {
         times_counted(&self.executor.closed.tally, goal) > 0 || times_reached(self.run(), goal) > 0
-    }
-
-    /// The statistics of each mutator.
-    pub(crate) fn yields(&self) -> Vec<MutatorYield> {
-        self.yields.clone()
     }
 }

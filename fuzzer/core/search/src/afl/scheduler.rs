@@ -125,7 +125,7 @@ impl CellScheduler {
         if !FOCUS.hits(&mut self.rng) {
             return None;
         }
-        let focused = (0..).zip(archive.cells()).filter(|(_, cell)| focus(cell.as_key()));
+        let focused = (0..).zip(archive.cells()).filter(|(_, cell)| focus(cell.key));
         let cells: Vec<u32> = focused.map(|(at, _)| at).collect();
         self.draw(&cells, archive)
     }
@@ -140,7 +140,7 @@ impl CellScheduler {
         let at = self.draw_focused(archive).or_else(|| self.draw_any(archive))?;
         let cell = archive.cell(at);
         let exemplar = cell.cheapest()?;
-        let key = cell.as_key();
+        let key = cell.key;
         let holding = Holding::of(key).filter(|_| Some(key.lens) == self.settings.predicates);
         Some(Turn::new(at, cell.facet(), exemplar, holding, self.rng.next()))
     }

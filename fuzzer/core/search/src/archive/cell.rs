@@ -62,8 +62,8 @@ pub(crate) struct Discovery {
 /// One key in the archive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cell {
-    /// Lens, facet and code of the key.
-    pub key: (u8, u8, u64),
+    /// Its coverage point.
+    pub key: Key,
     /// Executions that reached it.
     pub(super) runs: u64,
     /// The cost of the branches from it, in steps.
@@ -95,20 +95,14 @@ impl Cell {
         self.spent
     }
 
-    pub(crate) fn as_key(&self) -> Key {
-        let (lens, facet, code) = self.key;
-        Key { lens, facet, code }
-    }
-
     pub(crate) fn facet(&self) -> FacetId {
-        let (lens, facet, _) = self.key;
-        (lens, facet)
+        (self.key.lens, self.key.facet)
     }
 
     /// The quantity that it stands for, if any, and its level: the upper and the lower half of the code. The
     /// level is 0 if the search cannot return to the cell.
     pub(crate) fn level(&self) -> Option<(u32, u32)> {
-        let (_, facet, code) = self.key;
+        let Key { facet, code, .. } = self.key;
         (facet == Key::QUANTITY)
             .then_some(((code >> 32) as u32, if self.exemplars.is_empty() { 0 } else { code as u32 }))
     }

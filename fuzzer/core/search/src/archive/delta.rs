@@ -81,7 +81,7 @@ impl Archive {
         }
         let before = self.cells.len();
         for change in &delta.cells {
-            let Some(at) = self.find_or_add(change.as_key()) else { continue };
+            let Some(at) = self.find_or_add(change.key) else { continue };
             let cell = &mut self.cells[at as usize];
             if cell.runs == 0 {
                 cell.discovery = change.discovery;

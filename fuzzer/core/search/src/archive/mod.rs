@@ -107,7 +107,7 @@ impl Archive {
         let known = self.index.insert(key, at);
         debug_assert!(known.is_none(), "each key has one cell");
         self.facets.entry((key.lens, key.facet)).or_default().push(at);
-        self.cells.push(Cell { key: (key.lens, key.facet, key.code), slots, ..Cell::default() });
+        self.cells.push(Cell { key, slots, ..Cell::default() });
         Some(at)
     }
 
@@ -238,7 +238,7 @@ impl Archive {
     pub fn digest(&self) -> u64 {
         let mut digest = 0;
         for cell in &self.cells {
-            let (lens, facet, code) = cell.key;
+            let Key { lens, facet, code } = cell.key;
             let key = mix(u64::from(lens) << 8 | u64::from(facet)) ^ code;
             digest = mix(digest ^ mix(key) ^ mix(cell.runs));
             for exemplar in &cell.exemplars {

@@ -216,7 +216,7 @@ impl Climber {
     /// The code of a level, or the position of a coverage point on the best path. `None`, which is lower than
     /// any height, for a point that is not on that path.
     fn height(&self, visit: Visit, archive: &Archive) -> Option<u64> {
-        match archive.cell(visit.cell).as_key() {
+        match archive.cell(visit.cell).key {
             Key { facet: Key::QUANTITY, code, .. } => Some(code),
             _ => self.best.iter().position(|other| other.cell == visit.cell).map(|at| at as u64),
         }
@@ -245,7 +245,7 @@ impl Climber {
         for path in [&self.best, &self.current] {
             let cells = path.iter().map(|visit| archive.cell(visit.cell));
             debug_assert!(cells.clone().all(|cell| cell.facet() == objective.facet), "a path has one facet");
-            let levels = cells.filter(|cell| cell.level().is_some()).map(|cell| cell.as_key().code);
+            let levels = cells.filter(|cell| cell.level().is_some()).map(|cell| cell.key.code);
             debug_assert!(levels.is_sorted_by(|lower, higher| lower < higher), "levels rise along a path");
         }
     }

@@ -28,7 +28,7 @@ pub(super) fn record_discoveries(
         if *is_new {
             let predecessor = predecessor.map(|cell| archive.cell(cell));
             let discovery = Discovery {
-                predecessor: predecessor.map(|cell| cell.as_key().code),
+                predecessor: predecessor.map(|cell| cell.key.code),
                 streak: predecessor.map_or(0, |cell| cell.discovery.streak) + u32::from(climbs),
             };
             archive.set_discovery(visit.cell, discovery);
@@ -46,7 +46,7 @@ pub(super) fn to(end: u32, archive: &Archive) -> Vec<Visit> {
 
 /// The cells of one quantity, from its lowest level up to `end`.
 fn levels_up_to(end: u32, archive: &Archive) -> Vec<u32> {
-    let code = |cell: &u32| archive.cell(*cell).as_key().code;
+    let code = |cell: &u32| archive.cell(*cell).key.code;
     let quantity = |cell: &u32| archive.cell(*cell).level().map(|(quantity, _)| quantity);
     let mut cells = archive.cells_of(archive.cell(end).facet()).to_vec();
     cells.retain(|cell| quantity(cell) == quantity(&end) && code(cell) <= code(&end));
@@ -56,7 +56,7 @@ fn levels_up_to(end: u32, archive: &Archive) -> Vec<u32> {
 
 /// The chain of predecessors that ends with `end`.
 fn predecessors_up_to(end: u32, archive: &Archive) -> Vec<u32> {
-    let key = archive.cell(end).as_key();
+    let key = archive.cell(end).key;
     let predecessor =
         |cell: u32| archive.find(Key { code: archive.cell(cell).discovery.predecessor?, ..key });
     let mut cells = vec![end];

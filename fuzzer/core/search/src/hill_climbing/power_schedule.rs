@@ -123,7 +123,7 @@ impl PowerSchedule {
     pub(super) fn is_last_stage(&self, cell: &Cell) -> bool {
         self.scenario.is_some_and(|Scenario { facet, stages, .. }| {
             // The code is the `height` of the scenario's matcher.
-            cell.facet() == facet && cell.as_key().code % (stages + 1) == stages
+            cell.facet() == facet && cell.key.code % (stages + 1) == stages
         })
     }
 

@@ -204,7 +204,6 @@ impl TaskRunner<'_> {
     fn finish(self, before: &Archive) -> Result<(TaskResult, Option<SpecCache>), CampaignError> {
         let Self { fuzz, spec_sampler, mut result, .. } = self;
         fuzz.close(&mut result.summary);
-        result.summary.mutators = fuzz.yields();
         result.delta = fuzz.archive()?.delta_since(before);
         drop(fuzz);
         let Some(spec_sampler) = spec_sampler else { return Ok((result, None)) };

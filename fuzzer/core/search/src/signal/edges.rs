@@ -11,7 +11,7 @@ use misrule_world::{Enabled, Report, Run, mix};
 pub(super) struct Edges;
 
 impl Signal for Edges {
-    fn start(&mut self, _enabled: &Enabled, _report: &Report) {
+    fn start(&mut self, _enabled: &Enabled) {
         misrule_edges::take(&mut |_| {});
     }
 

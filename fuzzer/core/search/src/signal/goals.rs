@@ -124,7 +124,7 @@ impl Goals {
 }
 
 impl Signal for Goals {
-    fn start(&mut self, _enabled: &Enabled, _report: &Report) {
+    fn start(&mut self, _enabled: &Enabled) {
         self.step = 0;
         self.history.clear();
         self.scenario = (0, 0);

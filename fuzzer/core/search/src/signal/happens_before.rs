@@ -54,7 +54,7 @@ impl HappensBefore {
 }
 
 impl Signal for HappensBefore {
-    fn start(&mut self, enabled: &Enabled, _report: &Report) {
+    fn start(&mut self, enabled: &Enabled) {
         self.begin(enabled.nodes);
     }
 

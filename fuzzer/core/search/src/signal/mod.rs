@@ -44,8 +44,8 @@ pub const SHAPE: &str = "shape";
 
 /// Computes keys from the effects of a step.
 trait Signal {
-    /// Called at the start of an execution, with the report of the start.
-    fn start(&mut self, enabled: &Enabled, report: &Report);
+    /// Called at the start of an execution.
+    fn start(&mut self, enabled: &Enabled);
 
     /// Called after each executed step.
     fn step(&mut self, run: &dyn Run, report: &mut Report, emit: Emit);
@@ -143,7 +143,7 @@ impl Run for WithSignals {
         self.renumber(report);
         self.on = watch.keys;
         for (_, signal) in &mut self.signals {
-            signal.start(self.run.enabled(), report);
+            signal.start(self.run.enabled());
         }
     }
 

@@ -103,7 +103,7 @@ impl Names {
 }
 
 impl Signal for Shape {
-    fn start(&mut self, enabled: &Enabled, _report: &Report) {
+    fn start(&mut self, enabled: &Enabled) {
         self.disks.clear();
         self.disks
             .extend(enabled.unsynced.iter().map(|units| Disk { unsynced: *units, loss: Loss::Nothing }));

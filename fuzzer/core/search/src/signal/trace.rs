@@ -20,7 +20,7 @@ pub(super) struct Trace {
 }
 
 impl Signal for Trace {
-    fn start(&mut self, _enabled: &Enabled, _report: &Report) {
+    fn start(&mut self, _enabled: &Enabled) {
         self.last = 0;
     }
 
