@@ -1,87 +1,34 @@
 //! `check` is silent about a deterministic target and names the first difference of one that is not; the
 //! causal cone leaves out what has no part.
 
-use crate::common::{setup, two_phase_commit};
+use crate::common::{open, replayed, setup, two_phase_commit};
+use crate::toy::{Toy, names};
 use misrule_engine::explain::causes;
 use misrule_engine::{check, replay};
-use misrule_world::{
-    BootError, Checker, Choice, Context, FaultProfile, Fields, Input, MessageId, Report, Schedule, Seen,
-    Settings, Setup, System, Tail, Target, Vocabulary, Watch, target,
-};
+use misrule_world::{Choice, Context, FaultProfile, Input, MessageId, Schedule, Tail, Target, Watch, system};
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::fmt::Display;
 
 thread_local! {
     static LEAK: Cell<u64> = const { Cell::new(0) };
 }
 
 /// Two nodes that send each other what a timer counted; the fifth count comes from outside the world.
-struct Leaky {
-    vocabulary: Vocabulary,
-    leaks: bool,
-}
-
-#[derive(Clone, Default)]
-struct Count(u64);
-
-impl Fields for Count {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("count", &self.0);
-    }
-}
-
-impl System for Leaky {
-    type Node = u64;
-    type Message = u64;
-    type View = Count;
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-    fn boot(&self, cx: &mut Context<u64>) -> Result<u64, BootError> {
-        cx.set_timer(0);
-        Ok(0)
-    }
-    fn handle(&self, node: &mut u64, input: Input<u64>, cx: &mut Context<u64>) {
-        match input {
-            Input::Timer(_) => {
-                *node += 1;
-                if *node == 5 && self.leaks {
-                    LEAK.set(LEAK.get() + 1);
-                    *node += LEAK.get();
-                }
-                cx.set_timer(0);
-                cx.send(1 - cx.me(), *node);
-            }
-            Input::Message { message, .. } => *node = (*node).max(message),
-            Input::Local(_) | Input::Request { .. } => {}
-        }
-    }
-    fn view(&self, node: &u64, out: &mut Count) {
-        out.0 = *node;
-    }
-    fn kind(&self, _message: &u64) -> u8 {
-        0
-    }
-}
-
-struct Nothing;
-
-impl Checker<Leaky> for Nothing {
-    fn reset(&mut self, _seen: &Seen<'_, Leaky>, _report: &mut Report) {}
-    fn after(&mut self, _seen: &Seen<'_, Leaky>, _report: &mut Report) {}
-}
-
 fn leaky(leaks: bool) -> Target {
-    target("leaky", move |_| {
-        let vocabulary =
-            Vocabulary { nodes: 2, kinds: vec!["Count"], timers: vec!["tick"], ..Vocabulary::default() };
-        Ok((Leaky { vocabulary, leaks }, Nothing))
-    })
-}
-
-fn plain(target: &Target) -> Setup {
-    Setup { settings: Settings::default(), contract: target.contract, lenses: Vec::new() }
+    let handle = move |count: &mut u64, input, cx: &mut Context<u64>| match input {
+        Input::Timer(_) => {
+            *count += 1;
+            if *count == 5 && leaks {
+                LEAK.set(LEAK.get() + 1);
+                *count += LEAK.get();
+            }
+            cx.set_timer(0);
+            cx.send(1 - cx.me(), *count);
+        }
+        Input::Message { message, .. } => *count = (*count).max(message),
+        Input::Local(_) | Input::Request { .. } => {}
+    };
+    system("leaky", move |_| Toy::new(names(2, &["Count"], &["tick"], &[]), handle).ticking()).target()
 }
 
 #[test]
@@ -89,7 +36,7 @@ fn plain(target: &Target) -> Setup {
 fn a_deterministic_target_does_not_differ() {
     for (target, setup) in [
         (two_phase_commit(), setup(&two_phase_commit(), &[], &["pairs@model", "waiting@impl"])),
-        (leaky(false), plain(&leaky(false))),
+        (leaky(false), setup(&leaky(false), &[], &[])),
     ] {
         let mut one = target.open(&setup).unwrap();
         let mut other = target.open(&setup).unwrap();
@@ -101,10 +48,7 @@ fn a_deterministic_target_does_not_differ() {
 
 #[test]
 fn a_leak_is_located() {
-    let target = leaky(true);
-    let setup = plain(&target);
-    let mut one = target.open(&setup).unwrap();
-    let mut other = target.open(&setup).unwrap();
+    let [mut one, mut other] = [(); 2].map(|()| open(&leaky(true), &[], ""));
     let difference = check(&mut *one, &mut *other, 5, 50, 200, FaultProfile::None).unwrap_err();
     assert_eq!(difference.execution, 1);
     // Only what differs is told: the message that the node sent, not the timer that fired.
@@ -115,13 +59,10 @@ fn a_leak_is_located() {
 
 #[test]
 fn the_causes_of_a_step_leave_out_what_has_no_part() {
-    let target = leaky(false);
-    let mut run = target.open(&plain(&target)).unwrap();
+    let mut run = open(&leaky(false), &[], "");
     let tick = |node| Choice::Timer { node, timer: 0 };
     let deliver = |from, to| Choice::Deliver(MessageId::new(from, to, 0, 1));
-    let choices = vec![tick(0), tick(1), tick(1), deliver(0, 1), tick(0)];
-    let schedule = Schedule { choices, tail: None };
-    let replayed = replay(&mut *run, 1, &schedule, Watch::default(), true, &mut |_, _| {});
+    let replayed = replayed(&mut *run, &[tick(0), tick(1), tick(1), deliver(0, 1), tick(0)]);
     assert_eq!(replayed.skipped, 0);
     assert_eq!(causes(&replayed.trace, 4), [1, 3, 4], "who wrote the count last, and the send");
     assert_eq!(causes(&replayed.trace, 5), [1, 5], "node 1 heard of nothing");
@@ -129,8 +70,7 @@ fn the_causes_of_a_step_leave_out_what_has_no_part() {
 
 #[test]
 fn a_restart_depends_on_the_last_write() {
-    let target = misrule_kv::kv();
-    let mut run = target.open(&setup(&target, &[], &[])).unwrap();
+    let mut run = open(&misrule_kv::kv(), &[], "");
     let schedule = Schedule {
         choices: Vec::new(),
         tail: Some(Tail { seed: 1, steps: 3_000, faults: FaultProfile::Heavy }),

@@ -1,104 +1,74 @@
 //! Clients in the engine: what is drawn, found and minimized, and that it allocates nothing.
 
-use crate::common::{found, setup};
+use crate::common::found;
+use crate::toy::{Toy, names};
 use allocation_counter::measure;
 use misrule_engine::ChoiceGenerator;
 use misrule_history::specifications::Cell;
 use misrule_world::histories::Linearizable;
 use misrule_world::text::choice_line;
 use misrule_world::{
-    Answer, Argument, BootError, Checker, Choice, ChoiceKind, Context, Effect, FaultProfile, Fields, Input,
-    Keyed, KeyedValues, NO_CLIENT, Operation, Report, Rng, Run, Seen, Setting, System, Target, Vocabulary,
-    Watch, target,
+    Answer, Argument, Checker, Choice, ChoiceKind, Context, Contract, Effect, FaultProfile, Input, Keyed,
+    KeyedValues, NO_CLIENT, Operation, Report, Rng, Run, Seen, Vocabulary, Watch, World,
 };
-use std::fmt::Display;
 
 const GET: u8 = 0;
 const PUT: u8 = 1;
 
-/// A store on one node, which does each call once; the other passes calls on to it. With the bug, a
-/// comparison that held is answered with true and then forgotten, unless nothing was there.
-struct Store {
-    vocabulary: Vocabulary,
-    forgets: bool,
-}
-
+#[derive(Clone, Debug)]
 struct Node {
     held: [u16; 2],
     /// For each client its last call and the answer.
     last: [(u32, Answer); 64],
 }
 
-#[derive(Clone, Default)]
-struct Held([u16; 2]);
-
-impl Fields for Held {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("first", &self.0[0]);
-        visit("second", &self.0[1]);
+impl Default for Node {
+    fn default() -> Self {
+        Self { held: [0; 2], last: [(0, Answer::Nothing); 64] }
     }
 }
 
 type Pass = (u8, u32, Option<misrule_world::Call>);
+type Store = Toy<Node, Pass>;
 
-impl System for Store {
-    type Node = Node;
-    type Message = Pass;
-    type View = Held;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-
-    fn boot(&self, _cx: &mut Context<Pass>) -> Result<Node, BootError> {
-        Ok(Node { held: [0; 2], last: [(0, Answer::Nothing); 64] })
-    }
-
-    fn handle(&self, node: &mut Node, input: Input<Pass>, cx: &mut Context<Pass>) {
-        let (operation, argument, call) = match input {
-            Input::Request { operation, argument, call, .. } if cx.me() == 1 => {
-                return cx.send(0, (operation, argument, call));
-            }
-            Input::Request { operation, argument, call, .. } => (operation, argument, call),
-            Input::Message { message, .. } => message,
-            Input::Timer(_) | Input::Local(_) => return,
-        };
-        let Keyed { key, from, value } = Keyed::of(argument);
-        let Some(call) = call else { return };
-        let last = &mut node.last[usize::from(call.client())];
-        if call.number() <= last.0 {
-            if call.number() == last.0 {
-                cx.answer(call, last.1);
-            }
-            return;
+/// A store on one node, which does each call once; the other passes calls on to it. With the bug, a
+/// comparison that held is answered with true and then forgotten, unless nothing was there.
+fn handle(forgets: bool, node: &mut Node, input: Input<Pass>, cx: &mut Context<Pass>) {
+    let (operation, argument, call) = match input {
+        Input::Request { operation, argument, call, .. } if cx.me() == 1 => {
+            return cx.send(0, (operation, argument, call));
         }
-        let held = &mut node.held[usize::from(key)];
-        let answer = match operation {
-            GET if *held == 0 => Answer::Nothing,
-            GET => Answer::Number(u32::from(*held)),
-            PUT => {
+        Input::Request { operation, argument, call, .. } => (operation, argument, call),
+        Input::Message { message, .. } => message,
+        Input::Timer(_) | Input::Local(_) => return,
+    };
+    let Keyed { key, from, value } = Keyed::of(argument);
+    let Some(call) = call else { return };
+    let last = &mut node.last[usize::from(call.client())];
+    if call.number() <= last.0 {
+        if call.number() == last.0 {
+            cx.answer(call, last.1);
+        }
+        return;
+    }
+    let held = &mut node.held[usize::from(key)];
+    let answer = match operation {
+        GET if *held == 0 => Answer::Nothing,
+        GET => Answer::Number(u32::from(*held)),
+        PUT => {
+            *held = value;
+            Answer::Nothing
+        }
+        _ if *held != from => Answer::Bool(false),
+        _ => {
+            if !forgets || from == 0 {
                 *held = value;
-                Answer::Nothing
             }
-            _ if *held != from => Answer::Bool(false),
-            _ => {
-                if !self.forgets || from == 0 {
-                    *held = value;
-                }
-                Answer::Bool(true)
-            }
-        };
-        *last = (call.number(), answer);
-        cx.answer(call, answer);
-    }
-
-    fn view(&self, node: &Node, out: &mut Held) {
-        out.0 = node.held;
-    }
-
-    fn kind(&self, _message: &Pass) -> u8 {
-        0
-    }
+            Answer::Bool(true)
+        }
+    };
+    *last = (call.number(), answer);
+    cx.answer(call, answer);
 }
 
 struct Watched(Linearizable<Cell>);
@@ -113,32 +83,17 @@ impl Checker<Store> for Watched {
     }
 }
 
-fn store() -> Target {
-    target("store", |setup| {
-        let operation =
-            |name, values| Operation { name, argument: Argument::Keyed { keys: 2, values }, weight: 1 };
-        let vocabulary = Vocabulary {
-            nodes: 2,
-            kinds: vec!["Pass"],
-            operations: vec![
-                operation("get", KeyedValues::None),
-                operation("put", KeyedValues::Fresh),
-                operation("cas", KeyedValues::FromTo),
-            ],
-            clients: setup.settings.integer("clients") as u8,
-            ..Vocabulary::default()
-        };
-        let checker = Linearizable::new(&vocabulary, Cell::key_value());
-        Ok((Store { vocabulary, forgets: setup.settings.word("bug") == "forgets" }, Watched(checker)))
-    })
-    .setting(Setting::integer("clients", 0, 64, 4, "clients"))
-    .bugs(&[("forgets", "a comparison that held is forgotten")])
-    .contract("reorder")
-}
-
-fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
-    let target = store();
-    target.open(&setup(&target, settings, &[])).expect("a setup")
+fn store(clients: u8, forgets: bool) -> Box<dyn Run> {
+    let keyed = |name, values| Operation::new(name, Argument::Keyed { keys: 2, values });
+    let operations = vec![
+        keyed("get", KeyedValues::None),
+        keyed("put", KeyedValues::Fresh),
+        keyed("cas", KeyedValues::FromTo),
+    ];
+    let names = Vocabulary { operations, clients, ..names(2, &["Pass"], &[], &[]) };
+    let checker = Watched(Linearizable::new(&names, Cell::key_value()));
+    let store = Toy::new(names, move |node, input, cx| handle(forgets, node, input, cx));
+    Box::new(World::new(store, checker, Contract::default().overridden("reorder").expect("a contract")))
 }
 
 /// A walk of drawn choices, each of which applies.
@@ -160,7 +115,7 @@ fn walk(run: &mut dyn Run, seed: u64, steps: usize) -> Vec<Choice> {
 
 #[test]
 fn what_clients_do_is_drawn_where_it_can_happen() {
-    let mut run = open(&[]);
+    let mut run = store(4, false);
     let mut choices = walk(&mut *run, 1, 3_000);
     // What is still open was neither answered nor given up.
     let calls = run.about().calls;
@@ -198,7 +153,7 @@ fn what_clients_do_is_drawn_where_it_can_happen() {
 
 #[test]
 fn without_clients_requests_are_nobodys() {
-    let mut run = open(&[("clients", "0")]);
+    let mut run = store(0, false);
     for choice in walk(&mut *run, 1, 2_000) {
         match choice {
             Choice::Request { client, .. } => assert_eq!(client, NO_CLIENT),
@@ -209,7 +164,7 @@ fn without_clients_requests_are_nobodys() {
 
 #[test]
 fn what_is_found_is_minimized_to_one_client_one_key_and_small_values() {
-    let mut run = open(&[("bug", "forgets")]);
+    let mut run = store(4, true);
     let vocabulary = run.about().vocabulary.clone();
     for seed in 1..=3 {
         let seeds = seed * 1_000..(seed + 1) * 1_000;
@@ -235,7 +190,7 @@ fn what_is_found_is_minimized_to_one_client_one_key_and_small_values() {
 
 #[test]
 fn without_the_bug_nothing_is_found() {
-    let mut run = open(&[]);
+    let mut run = store(4, false);
     assert_eq!(found(&mut *run, &[], FaultProfile::None, 0..500, 300), None);
     let calls = run.about().calls;
     assert!(calls.answered > 1_000, "{calls:?}");
@@ -243,7 +198,7 @@ fn without_the_bug_nothing_is_found() {
 
 #[test]
 fn clients_and_their_checker_allocate_nothing_once_buffers_have_grown() {
-    let mut run = open(&[]);
+    let mut run = store(4, false);
     let choices = walk(&mut *run, 7, 5_000);
     let mut report = Report::default();
     let mut again = || {

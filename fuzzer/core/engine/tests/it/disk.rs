@@ -1,103 +1,58 @@
 //! Executions of a target that keeps a file: crash points, sets of blocks and disk outcomes are drawn where
 //! the contract has them, find what it permits, and are minimized and replayed.
 
-use crate::common::{MODE, found, setup};
+use crate::common::{SEED, executed, found, open};
+use crate::toy::{Toy, after, names, request};
 use misrule_engine::{
-    AuditOptions, Budget, Class, CrashOptions, CrashReport, Execution, Failure, Mode, audit, classify,
-    crash_states, execute_explicit, minimize,
+    AuditOptions, Budget, Class, CrashOptions, CrashReport, Failure, audit, classify, crash_states, minimize,
 };
 use misrule_world::{
-    Argument, BootError, Checker, Choice, ChoiceKind, Context, Control, DiskError, DiskFile, FaultCount,
-    FaultProfile, Fields, Input, Keep, NO_CLIENT, Operation, Report, Seen, System, Target, Violation,
-    Vocabulary, Watch, target,
+    BootError, Choice, ChoiceKind, Context, Control, DiskError, DiskFile, FaultCount, FaultProfile, Input,
+    Keep, Report, Run, Seen, Violation, Watch, system, target,
 };
-use std::fmt::Display;
 
 /// Bytes of a record: three blocks of the contracts below.
 const RECORD: usize = 24;
 
+fn recover(cx: &Context<()>) -> Result<(DiskFile, u64, bool), DiskError> {
+    let file = cx.disk().open_or_create("log")?;
+    cx.disk().sync_dir()?;
+    let mut end = 0;
+    let mut record = [0; RECORD];
+    let mut whole = true;
+    while file.read_at(end, &mut record)? == RECORD {
+        whole &= record.iter().all(|byte| *byte == record[0] && *byte > 0);
+        end += RECORD as u64;
+    }
+    Ok((file, end, whole))
+}
+
 /// A log of records in a file, which trusts every record of full length, or what a sync that fails has left.
-struct Store(Vocabulary);
-
-#[derive(Clone, Default)]
-struct Length(u64);
-
-impl Fields for Length {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("length", &self.0);
-    }
-}
-
-impl Store {
-    fn new() -> Self {
-        let put = Operation { name: "put", argument: Argument::Fresh, weight: 1 };
-        Self(Vocabulary { nodes: 2, operations: vec![put], ..Vocabulary::default() })
-    }
-
-    fn recover(cx: &Context<()>) -> Result<(DiskFile, u64, bool), DiskError> {
-        let file = cx.disk().open_or_create("log")?;
-        cx.disk().sync_dir()?;
-        let mut end = 0;
-        let mut record = [0; RECORD];
-        let mut whole = true;
-        while file.read_at(end, &mut record)? == RECORD {
-            whole &= record.iter().all(|byte| *byte == record[0] && *byte > 0);
-            end += RECORD as u64;
-        }
-        Ok((file, end, whole))
-    }
-}
-
-impl System for Store {
-    type Node = (Option<DiskFile>, u64);
-    type Message = ();
-    type View = Length;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, cx: &mut Context<()>) -> Result<(Option<DiskFile>, u64), BootError> {
-        match Self::recover(cx) {
-            Ok((file, end, true)) => Ok((Some(file), end)),
-            Ok(_) => Err(BootError("a record is torn".to_owned())),
-            Err(_) => Ok((None, 0)),
-        }
-    }
-
-    fn handle(&self, node: &mut (Option<DiskFile>, u64), input: Input<()>, _cx: &mut Context<()>) {
-        let (Some(file), Input::Request { argument, .. }) = (node.0, input) else { return };
+fn log() -> Toy<Option<(DiskFile, u64)>> {
+    let log = Toy::new(names(2, &[], &[], &["put"]), |node: &mut Option<(DiskFile, u64)>, input, _| {
+        let (Some((file, end)), Input::Request { argument, .. }) = (*node, input) else { return };
         let record = [1 + argument as u8 % 250; RECORD];
-        match file.write_at(node.1, &record).and_then(|()| file.sync_all()) {
-            Ok(()) => node.1 += RECORD as u64,
-            Err(_) => node.0 = None,
-        }
-    }
-
-    fn view(&self, node: &(Option<DiskFile>, u64), out: &mut Length) {
-        out.0 = node.1;
-    }
-
-    fn kind(&self, _message: &()) -> u8 {
-        0
-    }
+        let written = file.write_at(end, &record).and_then(|()| file.sync_all());
+        *node = written.is_ok().then_some((file, end + RECORD as u64));
+    });
+    log.booting(|cx| match recover(cx) {
+        Ok((file, end, true)) => Ok(Some((file, end))),
+        Ok(_) => Err(BootError("a record is torn".to_owned())),
+        Err(_) => Ok(None),
+    })
 }
 
-struct Unchecked;
-
-impl Checker<Store> for Unchecked {
-    fn reset(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {}
-    fn after(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {}
+fn store(contract: &str) -> Box<dyn Run> {
+    open(&system("store", |_| log()).target().controls(&[Control::Disk]), &[], contract)
 }
 
-fn store(contract: &str) -> Target {
-    target("store", |_| Ok((Store::new(), Unchecked))).contract(contract).controls(&[Control::Disk])
+fn put(value: u32) -> Choice {
+    request(0, 0, value)
 }
 
 /// Runs 2,000 drawn executions or until one fails, and counts what was drawn.
 fn random(contract: &str) -> (Option<Failure>, [FaultCount; ChoiceKind::COUNT]) {
-    let target = store(contract);
-    let mut run = target.open(&setup(&target, &[], &[])).expect("a setup");
+    let mut run = store(contract);
     (found(&mut *run, &[], FaultProfile::Default, 0..2_000, 100), run.about().faults)
 }
 
@@ -116,15 +71,11 @@ fn torn_records_are_found_where_blocks_survive_in_any_order() {
 /// round.
 #[test]
 fn a_set_of_many_units_becomes_the_one_that_matters() {
-    let target = store("posix-min,block=8");
-    let mut run = target.open(&setup(&target, &[], &[])).expect("a valid setup");
-    let put = |argument| Choice::Request { node: 0, operation: 0, argument, client: NO_CLIENT };
+    let mut run = store("posix-min,block=8");
     for listed in [0x7fff_fffd, 0x5555_5554, 0x7fff_fffc] {
         let crash = Choice::CrashAt { node: 0, at: 1, keep: Keep::bits(listed) };
         let choices = [put(3), crash, put(7), Choice::Restart { node: 0 }];
-        let mut execution = Execution::default();
-        execute_explicit(&mut *run, MODE, &choices, &mut execution);
-        let fingerprint = execution.fingerprint().expect("a torn record");
+        let fingerprint = executed(&mut *run, &choices).fingerprint().expect("a torn record");
         let watch = Watch::default();
         let budget = Budget::default();
         let minimized = minimize(&mut *run, 1, watch, &choices, fingerprint, budget, &mut |_| true);
@@ -158,9 +109,7 @@ fn every_fault_of_the_contract_is_drawn_and_met() {
 
 /// Recovers from every state of a workload of `puts` requests at node 1.
 fn explore(contract: &str, puts: u32, crashes: u32) -> CrashReport {
-    let target = store(contract);
-    let mut run = target.open(&setup(&target, &[], &[])).expect("a valid setup");
-    let put = |argument| Choice::Request { node: 0, operation: 0, argument, client: NO_CLIENT };
+    let mut run = store(contract);
     let workload: Vec<Choice> = (1..=puts).map(put).collect();
     crash_states(&mut *run, 1, &workload, CrashOptions { crashes, ..CrashOptions::default() }, &mut |_| true)
         .expect("a valid setup")
@@ -207,11 +156,9 @@ fn recoveries_are_crashed_too() {
 
 #[test]
 fn an_exploration_that_is_cut_short_says_so() {
-    let target = store("posix-min,block=8");
-    let mut run = target.open(&setup(&target, &[], &[])).unwrap();
-    let put = [Choice::Request { node: 0, operation: 0, argument: 1, client: NO_CLIENT }];
+    let mut run = store("posix-min,block=8");
     let mut explore = |options, should_continue: bool| {
-        crash_states(&mut *run, 1, &put, options, &mut |_| should_continue).unwrap().counts.complete
+        crash_states(&mut *run, 1, &[put(1)], options, &mut |_| should_continue).unwrap().counts.complete
     };
     let all = CrashOptions::default();
     assert!(explore(all, true));
@@ -225,15 +172,8 @@ fn an_exploration_that_is_cut_short_says_so() {
 fn an_audit_shows_what_each_contract_hides() {
     let contracts =
         ["immediate,block=8", "explicit-sync,block=8", "torn-prefix,block=8", "posix-min,block=8"];
-    let options = AuditOptions { seed: 5, executions: 600, steps: 60, faults: FaultProfile::Heavy };
-    let open = |contract: &&str| {
-        let target = store(contract);
-        target.open(&setup(&target, &[], &[])).unwrap()
-    };
-    let audited = || {
-        let mut runs: Vec<_> = contracts.iter().map(open).collect();
-        audit(&mut runs, options, &mut |_| true)
-    };
+    let options = AuditOptions { seed: SEED, executions: 600, steps: 60, faults: FaultProfile::Heavy };
+    let audited = || audit(&mut contracts.map(store), options, &mut |_| true);
     let result = audited();
     assert_eq!(result, audited(), "the same once more");
     assert_eq!((result.executions, result.rows.len()), (600, 1));
@@ -245,28 +185,18 @@ fn an_audit_shows_what_each_contract_hides() {
     assert_eq!(row.first[..3], [None, None, None]);
     // All contracts got the same length; only violations are shorter.
     assert!(result.steps[..3].iter().all(|steps| *steps == 600 * 60), "{:?}", result.steps);
-    let mut execution = Execution::default();
-    let mode = Mode { seed: options.seed, ..MODE };
-    execute_explicit(&mut *open(&contracts[3]), mode, &row.choices, &mut execution);
+    let execution = executed(&mut *store(contracts[3]), &row.choices);
     assert_eq!(execution.fingerprint(), Some(row.fingerprint), "the choices show it again");
-}
-
-/// Fails each step as a model does, but under conformance as a checker of the target.
-struct Objects;
-
-impl Checker<Store> for Objects {
-    fn reset(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {}
-
-    fn after(&mut self, seen: &Seen<'_, Store>, report: &mut Report) {
-        let checker = if seen.watch.conformance { "store" } else { "model-property" };
-        report.violation = seen.watch.model.then(|| Violation::new(checker, "durable", String::new()));
-    }
 }
 
 #[test]
 fn a_checker_that_runs_only_beside_the_model_confirms_a_loss() {
-    let target = target("store", |_| Ok((Store::new(), Objects))).cheap_model();
-    let mut run = target.open(&setup(&target, &[], &[])).unwrap();
+    // Fails each step as a model does, but under conformance as a checker of the target.
+    let objects = |seen: &Seen<'_, _>, report: &mut Report| {
+        let checker = if seen.watch.conformance { "store" } else { "model-property" };
+        report.violation = seen.watch.model.then(|| Violation::new(checker, "durable", String::new()));
+    };
+    let mut run = open(&target("store", move |_| Ok((log(), after(objects)))).cheap_model(), &[], "");
     let objection = Violation::new("model-property", "durable", String::new());
     let crash = Choice::Crash { node: 0, keep: Keep::NONE };
     let (class, evidence) = classify(&mut *run, 1, &objection, &[crash]);

@@ -1,55 +1,27 @@
 //! A node with a file that acknowledges a write before it syncs, and that passes disk errors on as it starts.
 
-use crate::common::{MODE, setup};
-use misrule_engine::{CrashOptions, Execution, crash_states, execute_explicit};
+use crate::common::{executed, open};
+use crate::toy::{Toy, names};
+use misrule_engine::{CrashOptions, crash_states};
 use misrule_world::{
-    BootError, Checker, Choice, Context, DiskOutcome, Fields, Input, Keep, Report, Run, Seen, System,
-    Violation, Vocabulary, target,
+    BootError, Checker, Choice, Context, DiskOutcome, Input, Keep, Report, Run, Seen, Violation, target,
 };
-use std::fmt::Display;
 
-struct Store(Vocabulary);
+/// A node's state is the length of its file as it started.
+type Store = Toy<u64>;
 
-/// The length of the file as the node started.
-#[derive(Clone, Default)]
-struct Recovered(u64);
-
-impl Fields for Recovered {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("recovered", &self.0);
-    }
+fn boot(cx: &mut Context<()>) -> Result<u64, BootError> {
+    let file = cx.disk().open_or_create("log")?;
+    cx.disk().sync_dir()?;
+    cx.set_timer(0);
+    Ok(file.len()?)
 }
 
-impl System for Store {
-    type Node = Recovered;
-    type Message = ();
-    type View = Recovered;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, cx: &mut Context<()>) -> Result<Recovered, BootError> {
-        let file = cx.disk().open_or_create("log")?;
-        cx.disk().sync_dir()?;
-        cx.set_timer(0);
-        Ok(Recovered(file.len()?))
-    }
-
-    fn handle(&self, _: &mut Recovered, _: Input<()>, cx: &mut Context<()>) {
-        let file = cx.disk().open_or_create("log").expect("the disk works");
-        file.write_at(0, b"x").expect("the disk works");
-        cx.send(1, ());
-        file.sync_all().expect("the disk works");
-    }
-
-    fn view(&self, node: &Recovered, out: &mut Recovered) {
-        out.clone_from(node);
-    }
-
-    fn kind(&self, (): &()) -> u8 {
-        0
-    }
+fn handle(_: &mut u64, _: Input<()>, cx: &mut Context<()>) {
+    let file = cx.disk().open_or_create("log").expect("the disk works");
+    file.write_at(0, b"x").expect("the disk works");
+    cx.send(1, ());
+    file.sync_all().expect("the disk works");
 }
 
 #[derive(Default)]
@@ -73,10 +45,8 @@ impl Checker<Store> for Survives {
 const RESTART: Choice = Choice::Restart { node: 0 };
 
 fn store(contract: &str) -> Box<dyn Run> {
-    let names =
-        || Vocabulary { nodes: 2, kinds: vec!["Ack"], timers: vec!["write"], ..Vocabulary::default() };
-    let target = target("store", move |_| Ok((Store(names()), Survives::default()))).contract(contract);
-    target.open(&setup(&target, &[], &[])).expect("a valid setup")
+    let store = || Toy::new(names(2, &["Ack"], &["write"], &[]), handle).booting(boot);
+    open(&target("store", move |_| Ok((store(), Survives::default()))), &[], contract)
 }
 
 #[test]
@@ -94,9 +64,7 @@ fn a_start_that_returns_an_injected_error_is_a_crash() {
     let fault = Choice::Disk { node: 0, outcome: DiskOutcome::SyncFails, at: 1 };
     let choices = [Choice::Crash { node: 0, keep: Keep::NONE }, fault, RESTART, RESTART];
     for (steps, is_up) in [(3, false), (4, true)] {
-        let mut execution = Execution::default();
-        execute_explicit(&mut *run, MODE, &choices[..steps], &mut execution);
-        assert_eq!(execution.violation, None);
+        assert_eq!(executed(&mut *run, &choices[..steps]).violation, None);
         assert_eq!(run.enabled().is_up(0), is_up);
     }
 }

@@ -1,10 +1,10 @@
 //! A failure explains itself. Here omnipaxos loses a decided entry, because of an `AcceptSync` that comes
 //! late.
 
-use crate::common::setup;
+use crate::common::{Canceled, setup};
 use misrule_engine::explain::{Change, explain};
 use misrule_engine::{Class, classify, replay};
-use misrule_world::{Choice, Effect, Report, Run, Snapshot, Watch, text};
+use misrule_world::{Watch, text};
 
 const LOSS: &str =
     include_str!("../../../../../adapters/tests/checkers/omnipaxos-late-accept-sync/fails.schedule");
@@ -46,35 +46,7 @@ fn a_late_message_is_the_cause() {
     let (class, evidence) = classify(&mut *run, seed, &violation, &shown.choices);
     assert_eq!(class, Class::Protocol, "{evidence}");
 
-    let hurried = explain(&mut OutOfTime { run }, seed, &shown);
+    // An explanation must claim nothing from a replay without a verdict.
+    let hurried = explain(&mut Canceled { run }, seed, &shown);
     assert_eq!((hurried.passing, hurried.needs), (None, vec!["a crash (n1)".to_owned()]));
-}
-
-/// Ends each execution without a verdict. An explanation must claim nothing from such a replay.
-struct OutOfTime {
-    run: Box<dyn Run>,
-}
-
-impl Run for OutOfTime {
-    misrule_world::forward_run!(run);
-
-    fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.run.reset(seed, watch, report);
-    }
-
-    fn step(&mut self, _: Choice, report: &mut Report) {
-        *report = Report { effect: Effect::CANCELED, ..Report::default() };
-    }
-
-    fn save(&self) -> Option<Snapshot> {
-        None
-    }
-
-    fn restore(&mut self, _: &Snapshot, _: Watch) -> bool {
-        false
-    }
-
-    fn recover(&mut self, core: u32, report: &mut Report) {
-        self.run.recover(core, report);
-    }
 }

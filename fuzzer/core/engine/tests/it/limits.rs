@@ -1,73 +1,17 @@
 //! A limit of misrule is no failure of the target, and a real stall stays one.
 
-use misrule_engine::{RecoveryEnd, Replay, replay};
+use crate::common::{Canceled, replayed};
+use crate::toy::{Liveness, Toy, names};
+use misrule_engine::RecoveryEnd;
 use misrule_world::{
-    BootError, Checker, Choice, Context, Contract, Effect, Fields, Input, NodeId, Recovering, Recovers,
-    Recovery, Report, Run, Schedule, Seen, Snapshot, System, Vocabulary, Watch, World,
+    Choice, Context, Contract, Input, NodeId, Recovering, Recovers, Recovery, Run, Vocabulary, World,
 };
-use std::fmt::Display;
 
 const TICK: Choice = Choice::Timer { node: 0, timer: 0 };
 const STEPS_MAX: u32 = 100;
 const NEVER: u64 = u64::MAX;
 
-/// One node that counts its steps, one per round. Its timer makes a file `bytes` longer.
-struct Counter {
-    vocabulary: Vocabulary,
-    bytes: u64,
-    /// Whether it counts in local steps, like a node that works off a queue, or in messages to itself.
-    has_queue: bool,
-}
-
-impl Counter {
-    fn next(&self, cx: &mut Context<()>) {
-        if self.has_queue { cx.enable_local(0) } else { cx.send(0, ()) }
-    }
-}
-
-#[derive(Clone, Default)]
-struct Count(u64);
-
-impl Fields for Count {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("count", &self.0);
-    }
-}
-
-impl System for Counter {
-    type Node = Count;
-    type Message = ();
-    type View = Count;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-
-    fn boot(&self, cx: &mut Context<()>) -> Result<Count, BootError> {
-        self.next(cx);
-        cx.set_timer(0);
-        Ok(Count(0))
-    }
-
-    fn handle(&self, node: &mut Count, input: Input<()>, cx: &mut Context<()>) {
-        if let Input::Timer(timer) = input {
-            node.0 += 1;
-            let file = cx.disk().open_or_create("file").expect("a file");
-            file.set_len(node.0 * self.bytes).expect("room");
-            return cx.set_timer(timer);
-        }
-        node.0 += 1;
-        self.next(cx);
-    }
-
-    fn view(&self, node: &Count, out: &mut Count) {
-        out.0 = node.0;
-    }
-
-    fn kind(&self, (): &()) -> u8 {
-        0
-    }
-}
+type Counter = Toy<u64>;
 
 /// What the checker tells about the count.
 #[derive(Clone, Copy, Debug)]
@@ -83,16 +27,6 @@ struct Promise {
     goal: u64,
     rounds_max: u32,
     tells: Tells,
-}
-
-impl Checker<Counter> for Promise {
-    fn reset(&mut self, _: &Seen<'_, Counter>, _: &mut Report) {}
-
-    fn after(&mut self, _: &Seen<'_, Counter>, _: &mut Report) {}
-
-    fn recovers(&self) -> Option<&dyn Recovers<Counter>> {
-        Some(self)
-    }
 }
 
 impl Recovers<Counter> for Promise {
@@ -119,20 +53,24 @@ impl Recovers<Counter> for Promise {
     }
 }
 
-fn world(bytes: u64, has_queue: bool, goal: Promise) -> World<Counter, Promise> {
-    let vocabulary = Vocabulary {
-        nodes: 1,
-        kinds: vec!["Next"],
-        timers: vec!["write"],
-        locals: vec!["count"],
-        ..Vocabulary::default()
-    };
-    World::new(Counter { vocabulary, bytes, has_queue }, goal, Contract::default())
-}
-
-fn replayed(run: &mut dyn Run, choices: &[Choice]) -> Replay {
-    let schedule = Schedule { choices: choices.to_vec(), tail: None };
-    replay(run, 1, &schedule, Watch::default(), true, &mut |_, _| {})
+/// One node that counts its steps, one per round. Its timer makes a file `bytes` longer. It counts in local
+/// steps, like a node that works off a queue, or in messages to itself.
+fn world(bytes: u64, has_queue: bool, goal: Promise) -> impl Run {
+    let next = move |cx: &mut Context<()>| if has_queue { cx.enable_local(0) } else { cx.send(0, ()) };
+    let names = Vocabulary { locals: vec!["count"], ..names(1, &["Next"], &["write"], &[]) };
+    let counter = Counter::new(names, move |count, input, cx| {
+        *count += 1;
+        let Input::Timer(timer) = input else { return next(cx) };
+        let file = cx.disk().open_or_create("file").expect("a file");
+        file.set_len(*count * bytes).expect("room");
+        cx.set_timer(timer);
+    });
+    let counter = counter.booting(move |cx| {
+        next(cx);
+        cx.set_timer(0);
+        Ok(0)
+    });
+    World::new(counter, Liveness(Some(goal)), Contract::default())
 }
 
 /// The count rises by one per step and round.
@@ -186,35 +124,6 @@ fn a_stall_is_described_as_it_was_at_the_step_limit() {
     let message =
         replayed(&mut world(0, false, goal), &[Choice::Recover { core: 1 }]).violation.unwrap().message;
     assert!(message.contains("(100 steps), all nodes run: n1 waits for more than 100;"), "{message}");
-}
-
-/// Cancels each step, as a deadline does once it has passed.
-struct Canceled {
-    run: Box<dyn Run>,
-}
-
-impl Run for Canceled {
-    misrule_world::forward_run!(run);
-
-    fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.run.reset(seed, watch, report);
-    }
-
-    fn step(&mut self, _: Choice, report: &mut Report) {
-        *report = Report { effect: Effect::CANCELED, ..Report::default() };
-    }
-
-    fn save(&self) -> Option<Snapshot> {
-        None
-    }
-
-    fn restore(&mut self, _: &Snapshot, _: Watch) -> bool {
-        false
-    }
-
-    fn recover(&mut self, core: u32, report: &mut Report) {
-        self.run.recover(core, report);
-    }
 }
 
 #[test]

@@ -12,3 +12,5 @@ mod minimize;
 mod network;
 mod recovery;
 mod threads;
+#[path = "../../../world/tests/it/toy.rs"]
+mod toy;

@@ -3,11 +3,9 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::{MODE, drawn, setup};
-use misrule_engine::{ChoiceGenerator, Execution, execute_explicit};
-use misrule_world::{
-    Choice, ChoiceKind, FaultKind, FaultProfile, FaultWeights, Report, Rng, Run, Target, Watch,
-};
+use crate::common::{SEED, drawn, executed, open, two_phase_commit};
+use misrule_engine::ChoiceGenerator;
+use misrule_world::{Choice, ChoiceKind, FaultKind, FaultProfile, FaultWeights, Report, Rng, Run, Watch};
 
 /// No faults but this one, and what ends it.
 fn only(kind: FaultKind, weight: u16) -> FaultProfile {
@@ -18,7 +16,7 @@ fn only(kind: FaultKind, weight: u16) -> FaultProfile {
 fn farthest_position(run: &mut dyn Run, choices: &[Choice]) -> usize {
     let mut report = Report::default();
     let mut farthest = 0;
-    run.reset(MODE.seed, Watch::default(), &mut report);
+    run.reset(SEED, Watch::default(), &mut report);
     for choice in choices {
         let position = choice.message().map(|id| run.enabled().links.position(id).unwrap() + 1);
         farthest = farthest.max(position.unwrap_or(0));
@@ -27,24 +25,16 @@ fn farthest_position(run: &mut dyn Run, choices: &[Choice]) -> usize {
     farthest
 }
 
-fn open(target: &Target, contract: &str) -> Box<dyn Run> {
-    let mut setup = setup(target, &[], &[]);
-    setup.contract = setup.contract.overridden(contract).unwrap();
-    target.open(&setup).unwrap()
-}
-
 #[test]
 fn tails_of_every_profile_replay() {
-    let target = crate::common::two_phase_commit();
-    let mut run = open(&target, "reorder+loss+dup");
+    let mut run = open(&two_phase_commit(), &[], "reorder+loss+dup");
     let own =
         FaultProfile::of(FaultWeights::default().with(FaultKind::Swizzle, 90).with(FaultKind::Slow, 3_000));
     for (faults, _) in FaultProfile::ALL.into_iter().chain([(own, "own")]) {
         for seed in 0..20 {
             let first = drawn(&mut *run, &[], faults, seed, 500);
             assert_eq!(drawn(&mut *run, &[], faults, seed, 500).choices, first.choices, "{faults}");
-            let mut explicit = Execution::default();
-            execute_explicit(&mut *run, MODE, &first.choices, &mut explicit);
+            let explicit = executed(&mut *run, &first.choices);
             assert_eq!((explicit.choices, explicit.skipped), (first.choices, 0), "{faults}");
         }
     }
@@ -53,8 +43,7 @@ fn tails_of_every_profile_replay() {
 #[test]
 #[ignore = "slow"]
 fn executions_of_a_swarm_have_different_faults() {
-    let target = crate::common::two_phase_commit();
-    let mut run = open(&target, "reorder+loss+dup");
+    let mut run = open(&two_phase_commit(), &[], "reorder+loss+dup");
     for kind in
         [ChoiceKind::Drop, ChoiceKind::Duplicate, ChoiceKind::Crash, ChoiceKind::Cut, ChoiceKind::Clog]
     {
@@ -70,8 +59,7 @@ fn executions_of_a_swarm_have_different_faults() {
 
 #[test]
 fn slow_links_deliver_less_and_end_nothing() {
-    let target = crate::common::two_phase_commit();
-    let mut run = open(&target, "fifo");
+    let mut run = open(&two_phase_commit(), &[], "fifo");
     let mut deliveries = |faults| {
         (0..20).fold(0, |sum, seed| {
             let tail = drawn(&mut *run, &[], faults, seed, 2_000);
@@ -92,9 +80,8 @@ fn slow_links_deliver_less_and_end_nothing() {
 
 #[test]
 fn bounded_distances_are_kept_by_whatever_draws() {
-    let target = crate::common::two_phase_commit();
     for (contract, reach) in [("reorder=3+loss+dup=2", 3), ("fifo+dup=1", 1), ("reorder+dup", usize::MAX)] {
-        let mut run = open(&target, contract);
+        let mut run = open(&two_phase_commit(), &[], contract);
         let mut farthest = 0;
         for seed in 0..20 {
             let tail = drawn(&mut *run, &[], FaultProfile::Heavy, seed, 1_000);
@@ -113,10 +100,7 @@ const WALKS: u64 = 8;
 
 /// How often a server of omnipaxos becomes leader in some walks, and how many entries all of them decide.
 fn elections(contract: &str, faults: FaultProfile) -> (usize, usize) {
-    let target = misrule_omnipaxos::omnipaxos();
-    let mut setup = setup(&target, &[("trim", "off")], &[]);
-    setup.contract = setup.contract.overridden(contract).unwrap();
-    let mut run = target.open(&setup).unwrap();
+    let mut run = open(&misrule_omnipaxos::omnipaxos(), &[("trim", "off")], contract);
     let mut report = Report::default();
     let mut rng = Rng::new(1);
     let mut generator = ChoiceGenerator::new(faults);

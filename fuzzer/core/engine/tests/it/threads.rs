@@ -9,13 +9,10 @@
 ))]
 #![expect(clippy::disallowed_types, reason = "a hash map makes executions take new threads")]
 
+use crate::toy::{Toy, names};
 use misrule_engine::{Replay, replay};
-use misrule_world::{
-    BootError, Checker, Choice, Context, Fields, Input, Report, Run, Schedule, Seen, System, Vocabulary,
-    Watch, target,
-};
+use misrule_world::{Checker, Choice, Report, Run, Schedule, Seen, Watch, target};
 use std::collections::HashSet;
-use std::fmt::Display;
 use std::rc::{Rc, Weak};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Barrier};
@@ -31,12 +28,17 @@ struct Counts {
 }
 
 /// Stands for a raw pointer into a thread-local, and counts where that would dangle.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 struct Pointer(Weak<()>, Arc<Counts>);
 
 impl Pointer {
     fn new(counts: &Arc<Counts>) -> Self {
         Self(LOCAL.with(Rc::downgrade), Arc::clone(counts))
+    }
+
+    /// A pointer into the running thread, with the same counts.
+    fn another(&self) -> Self {
+        Self::new(&self.1)
     }
 }
 
@@ -47,67 +49,40 @@ impl Drop for Pointer {
     }
 }
 
-#[derive(Clone, Default)]
-struct View {
-    order: Vec<u32>,
-    pointer: Option<Pointer>,
-}
-
-impl Fields for View {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("order", &format_args!("{:?}", self.order));
-    }
-}
-
-/// Puts pointers into itself, nodes, messages and views. Its second tick panics.
-struct Points {
-    vocabulary: Vocabulary,
-    pointer: Pointer,
-    is_random: bool,
-}
-
-#[derive(Clone)]
-struct Message(#[expect(dead_code, reason = "only dropped")] Pointer);
-
-impl std::fmt::Debug for Message {
+/// Traces show it, so it must not show the counts.
+impl std::fmt::Debug for Pointer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Pointer")
     }
 }
 
+#[derive(Clone, Debug, Default)]
+struct Node {
+    order: Vec<u32>,
+    pointer: Option<Pointer>,
+    ticks: u32,
+}
+
+type Points = Toy<Node, Pointer>;
+
 fn order() -> Vec<u32> {
     (0..20).collect::<HashSet<u32>>().into_iter().collect()
 }
 
-impl System for Points {
-    type Node = (View, u32);
-    type Message = Message;
-    type View = View;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-
-    fn boot(&self, cx: &mut Context<Message>) -> Result<Self::Node, BootError> {
+/// Puts pointers into itself, nodes, messages and views. Its second tick panics.
+fn points(counts: Arc<Counts>, is_random: bool) -> Points {
+    let own = Pointer::new(&counts);
+    let points = Points::new(names(2, &["Pointer"], &["tick"], &[]), move |node, _, cx| {
+        node.ticks += 1;
+        assert!(node.ticks < 2, "{:?}", node.order);
+        cx.send(1, Pointer::new(&counts));
         cx.set_timer(0);
-        let order = if self.is_random { order() } else { Vec::new() };
-        Ok((View { order, pointer: Some(Pointer::new(&self.pointer.1)) }, 0))
-    }
-
-    fn handle(&self, (view, ticks): &mut Self::Node, _: Input<Message>, cx: &mut Context<Message>) {
-        *ticks += 1;
-        assert!(*ticks < 2, "{:?}", view.order);
-        cx.send(1, Message(Pointer::new(&self.pointer.1)));
+    });
+    points.booting(move |cx| {
         cx.set_timer(0);
-    }
-
-    fn view(&self, node: &Self::Node, out: &mut View) {
-        out.clone_from(&node.0);
-    }
-
-    fn kind(&self, _: &Message) -> u8 {
-        0
-    }
+        let order = if is_random { order() } else { Vec::new() };
+        Ok(Node { order, pointer: Some(own.another()), ticks: 0 })
+    })
 }
 
 /// Keeps a pointer until the next execution.
@@ -115,7 +90,7 @@ struct Keeps(Option<Pointer>);
 
 impl Checker<Points> for Keeps {
     fn reset(&mut self, seen: &Seen<'_, Points>, _: &mut Report) {
-        self.0.clone_from(&seen.views[0].pointer);
+        self.0.clone_from(&seen.views[0].0.pointer);
     }
 
     fn after(&mut self, _: &Seen<'_, Points>, _: &mut Report) {}
@@ -123,11 +98,7 @@ impl Checker<Points> for Keeps {
 
 fn open(counts: &Arc<Counts>, is_random: bool) -> Box<dyn Run> {
     let counts = Arc::clone(counts);
-    let target = target("points", move |_| {
-        let vocabulary =
-            Vocabulary { nodes: 2, kinds: vec!["Pointer"], timers: vec!["tick"], ..Vocabulary::default() };
-        Ok((Points { vocabulary, pointer: Pointer::new(&counts), is_random }, Keeps(None)))
-    });
+    let target = target("points", move |_| Ok((points(Arc::clone(&counts), is_random), Keeps(None))));
     target.open(&target.setup(&[], "", &[]).expect("a setup")).expect("a world")
 }
 

@@ -1,13 +1,9 @@
 //! The actions of guided search keep to the contract.
 
-use crate::common::{run, setup};
+use crate::common::{run, setup, steps};
 use misrule_engine::{Axis, Subject, Varied};
 use misrule_search::Options;
 use misrule_world::{ChoiceKind, FaultProfile};
-
-fn frontier(steps: u64) -> Options {
-    Options { guidance: "frontier".to_owned(), stop_after_steps: Some(steps), ..Options::default() }
-}
 
 #[test]
 fn no_action_draws_a_fault_that_the_profile_or_the_contract_lacks() {
@@ -18,7 +14,7 @@ fn no_action_draws_a_fault_that_the_profile_or_the_contract_lacks() {
         (FaultProfile::Default, "fifo,no-crash", &[Crash, Drop, Duplicate]),
     ] {
         let setup = target.setup(&[], contract, &["shape"]).unwrap();
-        let outcome = run(&target, &setup, &Options { faults, steps_max: 300, ..frontier(15_000) });
+        let outcome = run(&target, &setup, &Options { faults, steps_max: 300, ..steps("frontier", 15_000) });
         assert!(outcome.failures.is_empty());
         // Those need a target without snapshots, a lens that shows progress, and a scenario.
         let idle = ["extend", "climb", "aim"];
@@ -38,7 +34,8 @@ fn actions_fit_clusters_of_any_size() {
     let target = misrule_kv::kv();
     let nodes =
         Axis { subject: Subject::Setting("nodes"), values: ["5", "1", "2"].map(str::to_owned).into() };
-    let options = Options { varied: Varied { axes: vec![nodes] }, steps_max: 100, ..frontier(40_000) };
+    let options =
+        Options { varied: Varied { axes: vec![nodes] }, steps_max: 100, ..steps("frontier", 40_000) };
     let outcome = run(&target, &setup(&target, &[("nodes", "5")], &["shape"]), &options);
     assert!(outcome.failures.is_empty() && outcome.summary.steps >= 40_000);
 }

@@ -58,16 +58,11 @@ fn allowed_per_execution(guidance: &str) -> u64 {
 
 impl Bench {
     fn new(target: &Target, setup: &Setup, guidance: &str) -> Self {
-        let lenses = setup.lenses.len();
+        let entry = StrategyEntry::named(guidance).expect("a strategy");
         Self {
             run: open(target, setup).expect("a valid setup"),
-            guidance: StrategyEntry::named(guidance).expect("a strategy").make(
-                FaultProfile::Default,
-                30_000,
-                0,
-                false,
-            ),
-            archive: Archive::new(lenses),
+            guidance: entry.make(FaultProfile::Default, 30_000, 0, false),
+            archive: Archive::new(setup.lenses.len()),
             report: Report::default(),
             execution: Execution::default(),
             executions: 0,
@@ -87,15 +82,9 @@ impl Bench {
             self.archive.start_run();
             let mut chooser = Guided { guidance: &mut *self.guidance, rng: &mut rng, left: LENGTH };
             let mut entering = Entering { archive: &mut self.archive, new: 0 };
-            execute(
-                &mut *self.run,
-                Mode { seed, watch, if_disabled: IfDisabled::Skip },
-                &[],
-                Some(&mut chooser),
-                &mut entering,
-                &mut self.report,
-                &mut self.execution,
-            );
+            let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
+            let Self { run, report, execution, .. } = self;
+            execute(&mut **run, mode, &[], Some(&mut chooser), &mut entering, report, execution);
             new += entering.new;
             self.executions += 1;
             assert_eq!(self.execution.violation, None);
@@ -155,15 +144,9 @@ fn unarchived(bench: &mut Bench, rng: &mut Rng) -> u64 {
         let plan = bench.guidance.plan(&bench.archive, &mut planning);
         let left = plan.tail.min(LENGTH);
         let mut chooser = Guided { guidance: &mut *bench.guidance, rng, left };
-        execute(
-            &mut *bench.run,
-            Mode { seed: 3, watch, if_disabled: IfDisabled::Skip },
-            &[],
-            Some(&mut chooser),
-            &mut Unwatched,
-            &mut bench.report,
-            &mut bench.execution,
-        );
+        let mode = Mode { seed: 3, watch, if_disabled: IfDisabled::Skip };
+        let Bench { run, report, execution, .. } = bench;
+        execute(&mut **run, mode, &[], Some(&mut chooser), &mut Unwatched, report, execution);
         steps += u64::from(bench.execution.steps());
         bench.executions += 1;
         let _ = bench.guidance.learn(&plan, &bench.execution);

@@ -1,19 +1,12 @@
 //! Whole campaigns: reproducible, and what they find replays.
 
-use crate::common::{run, setup, two_phase_commit};
-use misrule_engine::{Class, Execution, IfDisabled, Mode, execute_explicit, replay};
+use crate::common::{executions, run, setup, two_phase_commit};
+use misrule_engine::{Class, Execution, PLAIN, replay};
 use misrule_search::{CampaignError, Conformance, Options, RecoveryWhen, STRATEGIES};
 use misrule_world::{ChoiceKind, FaultKind, FaultProfile, Rng, Schedule, Watch, mix};
 
-fn options(seed: u64, guidance: &str, executions: u64) -> Options {
-    Options {
-        seed,
-        guidance: guidance.to_owned(),
-        stop_after_executions: Some(executions),
-        stop_after_failures: 0,
-        steps_max: 300,
-        ..Options::default()
-    }
+fn options(seed: u64, guidance: &str, budget: u64) -> Options {
+    Options { seed, stop_after_failures: 0, steps_max: 300, ..executions(guidance, budget) }
 }
 
 #[test]
@@ -107,12 +100,10 @@ fn failures_are_minimal_classified_and_replay() {
     assert_eq!(replayed.trace.steps.len(), failure.minimized.len() + 1);
 
     // No single choice can be left out.
-    let mode = Mode { seed: mix(3), watch: Watch::default(), if_disabled: IfDisabled::Skip };
-    let mut execution = Execution::default();
     for at in 0..failure.minimized.len() {
         let mut choices = failure.minimized.clone();
         choices.remove(at);
-        execute_explicit(&mut *world, mode, &choices, &mut execution);
+        let execution = Execution::of(&mut *world, mix(3), PLAIN, &choices);
         assert_ne!(execution.fingerprint(), Some(failure.fingerprint), "choice {at} can be left out");
     }
 }

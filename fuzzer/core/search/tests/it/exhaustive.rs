@@ -1,57 +1,16 @@
 //! `exhaustive` runs each schedule of its scope once, says when it is done, and finds what lies in the scope.
 
 use crate::common::{setup, two_phase_commit};
-use misrule_engine::{Execution, IfDisabled, Mode, execute_explicit};
+use crate::toy::{Toy, names};
+use misrule_engine::{Execution, PLAIN};
 use misrule_search::{Campaign, Observer, Options, Progress};
 use misrule_testing::campaign;
-use misrule_world::{
-    BootError, Checker, Choice, Context, FaultProfile, Fields, Input, Report, Seen, Setup, System, Target,
-    Vocabulary, Watch, target,
-};
+use misrule_world::{Choice, FaultProfile, Report, Target, Watch, target};
 use std::collections::BTreeSet;
-use std::fmt::Display;
 
 /// Three nodes with a timer each that fires once. Two timers may run in any order; nothing else ever happens.
-struct Three(Vocabulary);
-
-#[derive(Clone, Copy, Debug, Default)]
-struct Nothing;
-
-impl Fields for Nothing {
-    fn fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
-}
-
-impl System for Three {
-    type Node = ();
-    type Message = u8;
-    type View = Nothing;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-    fn boot(&self, cx: &mut Context<u8>) -> Result<(), BootError> {
-        cx.set_timer(0);
-        Ok(())
-    }
-    fn handle(&self, _node: &mut (), _input: Input<u8>, _cx: &mut Context<u8>) {}
-    fn view(&self, _node: &(), _out: &mut Nothing) {}
-    fn kind(&self, _message: &u8) -> u8 {
-        0
-    }
-}
-
-struct Silent;
-
-impl Checker<Three> for Silent {
-    fn reset(&mut self, _seen: &Seen<'_, Three>, _report: &mut Report) {}
-    fn after(&mut self, _seen: &Seen<'_, Three>, _report: &mut Report) {}
-}
-
 fn three() -> Target {
-    target("three", |_: &Setup| {
-        let vocabulary = Vocabulary { nodes: 3, timers: vec!["once"], ..Vocabulary::default() };
-        Ok((Three(vocabulary), Silent))
-    })
+    target("three", |_| Ok((Toy::<()>::new(names(3, &[], &["once"], &[]), |(), _, _| {}).ticking(), ())))
 }
 
 /// Counts executions.
@@ -104,9 +63,7 @@ fn each_schedule_runs_once() {
         }
         assert!(choices.iter().all(|choice| matches!(choice, Choice::Timer { .. })));
         assert!(orders.insert(choices.clone()), "{choices:?} ran twice");
-        let mut execution = Execution::default();
-        let mode = Mode { seed: 1, watch: Watch::default(), if_disabled: IfDisabled::Skip };
-        execute_explicit(&mut *world, mode, &choices, &mut execution);
+        let execution = Execution::of(&mut *world, 1, PLAIN, &choices);
         if guidance.learn(&plan, &execution).is_break() {
             break;
         }

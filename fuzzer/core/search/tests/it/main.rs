@@ -16,3 +16,5 @@ mod returning;
 mod rounds;
 mod snapshots;
 mod tasks;
+#[path = "../../../world/tests/it/toy.rs"]
+mod toy;

@@ -1,152 +1,74 @@
 //! Faults of links in campaigns: a bug that swizzles find and losses do not, and bounded distances.
 
-use crate::common::{run, setup};
-use misrule_engine::{Execution, IfDisabled, Mode, execute_explicit};
-use misrule_search::{Options, Outcome};
+use crate::common::{run, setup, steps};
+use crate::toy::{Toy, names};
+use misrule_engine::{Execution, PLAIN};
+use misrule_search::Options;
 use misrule_world::{
-    BootError, Checker, Choice, ChoiceKind, Context, FaultKind, FaultProfile, Fields, Input, NodeId, Report,
-    Rng, Seen, Setting, System, Target, Violation, Vocabulary, Watch, mix, target,
+    Choice, ChoiceKind, Context, FaultKind, FaultProfile, Input, Kinds, NodeId, Rng, Target, mix, system,
 };
-use std::fmt::Display;
+
+misrule_world::names! {
+    enum Message { Grant, Revoke(u8), Released(u8) }
+}
+
+#[derive(Clone, Debug, Default)]
+struct Node {
+    term: u8,
+    revoking: bool,
+    holds: bool,
+}
+
+const SERVER: NodeId = 0;
+const CLIENTS: u8 = 4;
 
 /// A server lends a lease to its clients in turn. It takes the lease back before it lends it again and
 /// repeats itself until it is answered, so losses do no harm. The bug: terms are counted modulo the number of
 /// clients, so an answer of the last round is taken for one of this round, if it was held that long.
-struct Leases {
-    vocabulary: Vocabulary,
-    clients: u8,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Message {
-    Grant,
-    Revoke(u8),
-    Released(u8),
-}
-
-#[derive(Debug)]
-enum Node {
-    Server { term: u8, revoking: bool },
-    Client { holds: bool },
-}
-
-#[derive(Clone, Default)]
-struct Holds(bool);
-
-impl Fields for Holds {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("holds", &self.0);
-    }
-}
-
-const SERVER: NodeId = 0;
-
-impl System for Leases {
-    type Node = Node;
-    type Message = Message;
-    type View = Holds;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-
-    fn boot(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
-        if cx.me() != SERVER {
-            return Ok(Node::Client { holds: false });
+#[expect(clippy::needless_pass_by_value, reason = "the signature of a handler")]
+fn handle(node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
+    match input {
+        Input::Timer(_) => {
+            node.revoking = true;
+            cx.send(1 + node.term, Message::Revoke(node.term));
+            cx.set_timer(0);
         }
-        cx.set_timer(0);
-        cx.send(1, Message::Grant);
-        Ok(Node::Server { term: 0, revoking: false })
-    }
-
-    fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
-        match (node, input) {
-            (Node::Server { term, revoking }, Input::Timer(_)) => {
-                *revoking = true;
-                cx.send(1 + *term, Message::Revoke(*term));
-                cx.set_timer(0);
-            }
-            (Node::Server { term, revoking }, Input::Message { message, .. })
-                if *revoking && message == Message::Released(*term) =>
-            {
-                (*term, *revoking) = ((*term + 1) % self.clients, false);
-                cx.send(1 + *term, Message::Grant);
-            }
-            (Node::Client { holds }, Input::Message { message: Message::Grant, .. }) => *holds = true,
-            (Node::Client { holds }, Input::Message { message: Message::Revoke(term), .. }) => {
-                *holds = false;
-                cx.send(SERVER, Message::Released(term));
-            }
-            _ => {}
+        Input::Message { message: Message::Released(term), .. } if node.revoking && term == node.term => {
+            node.term = (term + 1) % CLIENTS;
+            node.revoking = false;
+            cx.send(1 + node.term, Message::Grant);
         }
-    }
-
-    fn view(&self, node: &Node, out: &mut Holds) {
-        out.0 = matches!(node, Node::Client { holds: true });
-    }
-
-    fn kind(&self, message: &Message) -> u8 {
-        match message {
-            Message::Grant => 0,
-            Message::Revoke(_) => 1,
-            Message::Released(_) => 2,
+        Input::Message { message: Message::Grant, .. } => node.holds = true,
+        Input::Message { message: Message::Revoke(term), .. } => {
+            node.holds = false;
+            cx.send(SERVER, Message::Released(term));
         }
-    }
-}
-
-struct OneHolder;
-
-impl Checker<Leases> for OneHolder {
-    fn reset(&mut self, _seen: &Seen<'_, Leases>, _report: &mut Report) {}
-
-    fn after(&mut self, seen: &Seen<'_, Leases>, report: &mut Report) {
-        if seen.views.iter().filter(|view| view.0).count() > 1 {
-            report.violation.get_or_insert(Violation::new(
-                "leases",
-                "one-holder",
-                "two clients hold the lease",
-            ));
-        }
+        _ => {}
     }
 }
 
 fn leases() -> Target {
-    target("leases", |setup| {
-        let clients = setup.settings.integer("clients") as u8;
-        let vocabulary = Vocabulary {
-            nodes: clients + 1,
-            kinds: vec!["Grant", "Revoke", "Released"],
-            timers: vec!["repeat"],
-            ..Vocabulary::default()
-        };
-        Ok((Leases { vocabulary, clients }, OneHolder))
-    })
-    .setting(Setting::integer("clients", 2, 20, 6, "how many"))
-    .contract("fifo+loss")
-}
-
-/// No faults but this one, and what ends it.
-fn only(kind: FaultKind, weight: u16) -> FaultProfile {
-    FaultProfile::Custom(FaultProfile::None.weights(&mut Rng::new(0)).with(kind, weight))
-}
-
-fn lease_campaign(seed: u64, clients: &str, faults: FaultProfile, steps: u64) -> Outcome {
-    let target = leases();
-    let setup = setup(&target, &[("clients", clients)], &[]);
-    let options = Options {
-        seed,
-        guidance: "random".to_owned(),
-        faults,
-        stop_after_steps: Some(steps),
-        steps_max: 3_000,
-        ..Options::default()
-    };
-    run(&target, &setup, &options)
+    let leases = system("leases", |_| {
+        let names = names(CLIENTS + 1, Message::NAMES, &["repeat"], &[]);
+        Toy { kind: Message::number, ..Toy::new(names, handle) }.booting(|cx| {
+            if cx.me() == SERVER {
+                cx.set_timer(0);
+                cx.send(1, Message::Grant);
+            }
+            Ok(Node::default())
+        })
+    });
+    let leases =
+        leases.invariant("one-holder", |views| views.iter().filter(|view| view.0.holds).count() <= 1);
+    leases.target().contract("fifo+loss")
 }
 
 #[test]
 fn the_minimizer_takes_a_swizzle_apart() {
-    let outcome = lease_campaign(1, "4", only(FaultKind::Swizzle, 150), 300_000);
+    let faults =
+        FaultProfile::Custom(FaultProfile::None.weights(&mut Rng::new(0)).with(FaultKind::Swizzle, 150));
+    let options = Options { faults, steps_max: 3_000, ..steps("random", 300_000) };
+    let outcome = run(&leases(), &setup(&leases(), &[], &[]), &options);
     let failure = &outcome.failures[0];
     assert_eq!((failure.violation.property.as_str(), failure.minimal), ("one-holder", true));
     let clogs = |choices: &[Choice]| choices.iter().filter(|c| c.kind() == ChoiceKind::Clog).count();
@@ -162,15 +84,12 @@ fn nightly_failures_under_bounded_distances_are_minimized_within_them() {
     let target = crate::common::two_phase_commit();
     let mut setup = setup(&target, &[("bug", "stale-vote-counted")], &[]);
     setup.contract = setup.contract.overridden("reorder=2+loss+dup=1").unwrap();
-    let options =
-        Options { guidance: "random".to_owned(), stop_after_steps: Some(3_000_000), ..Options::default() };
+    let options = steps("random", 3_000_000);
     let outcome = run(&target, &setup, &options);
     let failure = outcome.failures.first().expect("a stale vote counts under this contract too");
     assert!(failure.minimized.len() < failure.found.len() && failure.minimal);
     let mut world = target.open(&setup).unwrap();
-    let mut execution = Execution::default();
-    let mode = Mode { seed: mix(1), watch: Watch::default(), if_disabled: IfDisabled::Skip };
-    execute_explicit(&mut *world, mode, &failure.minimized, &mut execution);
+    let execution = Execution::of(&mut *world, mix(1), PLAIN, &failure.minimized);
     // What goes beyond them would be skipped.
     assert_eq!((execution.skipped, execution.choices), (0, failure.minimized.clone()));
 }

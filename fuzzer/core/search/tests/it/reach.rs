@@ -3,99 +3,55 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::common::run;
+use crate::common::{run, steps};
+use crate::toy::{Toy, after};
 use misrule_search::{Options, SnapshotUse};
 use misrule_world::{
-    Argument, BootError, Checker, Choice, ChoiceKind, Context, DiskEvents, DiskOutcome, DiskPreset, DrawName,
-    Effect, Fields, Input, Keep, MessageId, Operation, Report, Seen, Setup, System, Target, Vocabulary,
-    Watch, target,
+    Argument, Choice, ChoiceKind, Context, DiskEvents, DiskOutcome, DiskPreset, DrawName, Effect, Input,
+    Keep, MessageId, Operation, Report, Setup, Target, Vocabulary, Watch, target,
 };
 use std::collections::BTreeSet;
-use std::fmt::Display;
 use std::sync::{Arc, Mutex};
 
-/// Two nodes that use every feature of the world. They read only when they start.
-struct Busy {
-    names: Vocabulary,
-    has_files: bool,
-}
-
-impl Busy {
-    /// Four disk operations. Their errors do not matter here.
-    fn write(&self, cx: &Context<u8>) {
-        for _ in 0..2 {
-            if !self.has_files {
-                let _ = cx.disk().append(b"record").and_then(|()| cx.disk().sync());
-            } else if let Ok(file) = cx.disk().open_or_create("data") {
-                let _ = file.write_at(0, b"record").and_then(|()| file.sync_all());
-            }
-        }
-    }
-}
-
-#[derive(Clone, Default)]
-struct Nothing;
-
-impl Fields for Nothing {
-    fn fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
-}
-
-impl System for Busy {
-    type Node = ();
-    type Message = u8;
-    type View = Nothing;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.names
-    }
-
-    fn boot(&self, cx: &mut Context<u8>) -> Result<(), BootError> {
-        if !self.has_files {
-            let _ = cx.disk().read(|_| {});
+/// Four disk operations. Their errors do not matter here.
+fn write(has_files: bool, cx: &Context<u8>) {
+    for _ in 0..2 {
+        if !has_files {
+            let _ = cx.disk().append(b"record").and_then(|()| cx.disk().sync());
         } else if let Ok(file) = cx.disk().open_or_create("data") {
-            let _ = file.read_at(0, &mut [0; 6]);
+            let _ = file.write_at(0, b"record").and_then(|()| file.sync_all());
         }
-        self.write(cx);
-        for number in 0..2 {
-            cx.set_timer(number);
-            cx.enable_local(number);
-        }
-        Ok(())
-    }
-
-    fn handle(&self, (): &mut (), input: Input<u8>, cx: &mut Context<u8>) {
-        match input {
-            Input::Timer(timer) => {
-                cx.set_timer(timer);
-                cx.send(1 - cx.me(), timer);
-            }
-            Input::Local(step) => cx.disable_local(step),
-            Input::Request { operation, .. } => cx.send(1 - cx.me(), operation),
-            Input::Message { .. } => self.write(cx),
-        }
-    }
-
-    fn view(&self, (): &(), _out: &mut Nothing) {}
-
-    fn kind(&self, message: &u8) -> u8 {
-        *message
     }
 }
 
-/// Collects the choices that apply.
-struct Collector(Arc<Mutex<BTreeSet<Choice>>>);
-
-impl Checker<Busy> for Collector {
-    fn reset(&mut self, _seen: &Seen<'_, Busy>, _report: &mut Report) {}
-
-    fn after(&mut self, seen: &Seen<'_, Busy>, _report: &mut Report) {
-        // Messages of one kind on one link count as the same.
-        let first = seen.choice.message().map(|id| MessageId::new(id.from, id.to, id.kind, 1));
-        self.0.lock().unwrap().insert(first.map_or(seen.choice, |id| seen.choice.with_message(id)));
+fn boot(has_files: bool, cx: &mut Context<u8>) {
+    if !has_files {
+        let _ = cx.disk().read(|_| {});
+    } else if let Ok(file) = cx.disk().open_or_create("data") {
+        let _ = file.read_at(0, &mut [0; 6]);
+    }
+    write(has_files, cx);
+    for number in 0..2 {
+        cx.set_timer(number);
+        cx.enable_local(number);
     }
 }
 
-fn busy(has_files: bool, seen: Arc<Mutex<BTreeSet<Choice>>>) -> Target {
+fn handle(has_files: bool, input: Input<u8>, cx: &mut Context<u8>) {
+    match input {
+        Input::Timer(timer) => {
+            cx.set_timer(timer);
+            cx.send(1 - cx.me(), timer);
+        }
+        Input::Local(step) => cx.disable_local(step),
+        Input::Request { operation, .. } => cx.send(1 - cx.me(), operation),
+        Input::Message { .. } => write(has_files, cx),
+    }
+}
+
+/// Two nodes that use every feature of the world. They read only when they start. `applied` collects the
+/// choices that apply.
+fn busy(has_files: bool, applied: Arc<Mutex<BTreeSet<Choice>>>) -> Target {
     target("busy", move |_| {
         let operations = ["a", "b"].map(|name| Operation { name, argument: Argument::Below(2), weight: 1 });
         let names = Vocabulary {
@@ -108,7 +64,17 @@ fn busy(has_files: bool, seen: Arc<Mutex<BTreeSet<Choice>>>) -> Target {
             draws: vec![DrawName { name: "coin", below: 2 }],
             ..Vocabulary::default()
         };
-        Ok((Busy { names, has_files }, Collector(Arc::clone(&seen))))
+        let busy = Toy::new(names, move |(), input, cx| handle(has_files, input, cx)).booting(move |cx| {
+            boot(has_files, cx);
+            Ok(())
+        });
+        let applied = Arc::clone(&applied);
+        let collector = after(move |seen, _| {
+            // Messages of one kind on one link count as the same.
+            let first = seen.choice.message().map(|id| MessageId::new(id.from, id.to, id.kind, 1));
+            applied.lock().unwrap().insert(first.map_or(seen.choice, |id| seen.choice.with_message(id)));
+        });
+        Ok((Toy { kind: |kind| *kind, ..busy }, collector))
     })
 }
 
@@ -186,13 +152,7 @@ fn assert_reached(has_files: bool, contract: &str) {
         let mut happened = DiskEvents::default();
         let is_complete = (0..400).any(|seed| {
             // A process of snapshots would collect into its own copy of the set.
-            let options = Options {
-                seed,
-                guidance: strategy.to_owned(),
-                stop_after_steps: Some(10_000),
-                snapshots: SnapshotUse::Off,
-                ..Options::default()
-            };
+            let options = Options { seed, snapshots: SnapshotUse::Off, ..steps(strategy, 10_000) };
             happened.insert(run(&target, &setup, &options).summary.disk_events);
             happened.contains(events) && accepted.is_subset(&seen.lock().unwrap())
         });

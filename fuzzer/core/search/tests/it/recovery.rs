@@ -1,19 +1,12 @@
 //! Recoveries in campaigns: which executions end in one, and that nothing else depends on it.
 
-use crate::common::{run, setup, two_phase_commit};
-use misrule_engine::{Execution, IfDisabled, Mode, execute_explicit};
+use crate::common::{executions, run, setup, two_phase_commit};
+use misrule_engine::{Execution, PLAIN};
 use misrule_search::{Options, RecoveryWhen, Summary};
-use misrule_world::{Choice, MessageId, NO_CLIENT, Target, Watch};
+use misrule_world::{Choice, MessageId, NO_CLIENT, Target};
 
 fn campaign(target: &Target, recovery: RecoveryWhen) -> Summary {
-    let options = Options {
-        seed: 5,
-        guidance: "random".to_owned(),
-        stop_after_executions: Some(600),
-        steps_max: 300,
-        recovery,
-        ..Options::default()
-    };
+    let options = Options { seed: 5, steps_max: 300, recovery, ..executions("random", 600) };
     let outcome = run(target, &setup(target, &[], &[]), &options);
     assert_eq!(outcome.failures, Vec::new());
     outcome.summary
@@ -71,11 +64,9 @@ fn targets_of_this_repository_recover() {
         setup.contract = target.contract.overridden(contract).expect("known words");
         let options = Options {
             seed: 9,
-            guidance: "random".to_owned(),
-            stop_after_executions: Some(200),
             steps_max: 1_000,
             recovery: RecoveryWhen::Always,
-            ..Options::default()
+            ..executions("random", 200)
         };
         let outcome = run(&target, &setup, &options);
         assert_eq!(outcome.failures, Vec::new(), "{settings:?}");
@@ -96,9 +87,7 @@ fn a_long_backlog_is_no_stall() {
     choices.extend([Choice::Cut { from: 0, to: 1 }, Choice::Cut { from: 0, to: 2 }]);
     choices.extend(vec![Choice::Request { node: 0, operation: 0, argument: 0, client: NO_CLIENT }; 6_000]);
     choices.push(Choice::Recover { core: 0b111 });
-    let mut execution = Execution::default();
-    let mode = Mode { seed: 1, watch: Watch::default(), if_disabled: IfDisabled::Skip };
-    execute_explicit(&mut *world, mode, &choices, &mut execution);
+    let execution = Execution::of(&mut *world, 1, PLAIN, &choices);
     assert_eq!((execution.skipped, execution.violation), (0, None));
     let rounds = execution.recovery.unwrap().rounds;
     let usual = world.recovery().unwrap().rounds_max;

@@ -1,22 +1,17 @@
 //! Snapshots are a cache: a campaign is the same with any kind or with none, and a wrong one decides nothing.
 
-use crate::common::run;
+use crate::common::{executions, run};
+use crate::toy::{Toy, names};
 use misrule_interpose::snapshots::is_inside;
 use misrule_search::{Options, Outcome, SnapshotUse};
-use misrule_world::{BootError, Context, Fields, Input, Setup, System, Target, Vocabulary, outside, target};
+use misrule_world::{Context, Input, Setup, Target, outside, target};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::{Arc, LazyLock};
 
 const HAS_IMAGES: bool = misrule_interpose::IS_ACTIVE;
 
 fn campaign(target: &Target, setup: &Setup, snapshots: SnapshotUse) -> Outcome {
-    let guidance = "frontier".to_owned();
-    let stop_after_executions = Some(200);
-    run(
-        target,
-        setup,
-        &Options { guidance, snapshots, stop_after_executions, steps_max: 200, ..Options::default() },
-    )
+    run(target, setup, &Options { snapshots, steps_max: 200, ..executions("frontier", 200) })
 }
 
 /// All that a campaign's report says, but for its snapshots.
@@ -95,82 +90,48 @@ enum Quirk {
     StartsThread,
 }
 
-/// Nodes pass numbers on. Where one goes depends on all that its node has had.
-struct Gossip(Vocabulary, Quirk);
-
-#[derive(Clone)]
+#[derive(Clone, Debug, Default)]
 struct Node {
     state: u64,
     is_copy: bool,
     shared: Vec<Arc<()>>,
 }
 
-#[derive(Clone, Default)]
-struct Blank;
-
-impl Fields for Blank {
-    fn fields(&self, _: &mut dyn FnMut(&str, &dyn std::fmt::Display)) {}
-}
-
+/// Nodes pass numbers on. Where one goes depends on all that its node has had.
 fn gossip(quirk: Quirk) -> Target {
+    let fork = move |node: &Node| match quirk {
+        Quirk::ForksBadly => Some(Node { state: 0, ..node.clone() }),
+        Quirk::PanicsSeldomInCopies => Some(Node { is_copy: true, ..node.clone() }),
+        _ => None,
+    };
     target("gossip", move |_| {
-        let vocabulary = Vocabulary {
-            nodes: 3,
-            kinds: vec!["Even", "Odd"],
-            timers: vec!["tick"],
-            ..Vocabulary::default()
-        };
-        Ok((Gossip(vocabulary, quirk), ()))
+        let names = names(3, &["Even", "Odd"], &["tick"], &[]);
+        let gossip = Toy::new(names, move |node, input, cx| handle(quirk, node, input, cx)).booting(|cx| {
+            cx.set_timer(0);
+            Ok(Node { state: cx.me().into(), ..Node::default() })
+        });
+        Ok((Toy { kind: |message| (message % 2) as u8, fork: Box::new(fork), ..gossip }, ()))
     })
 }
 
-impl System for Gossip {
-    type Message = u64;
-    type Node = Node;
-    type View = Blank;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, cx: &mut Context<u64>) -> Result<Node, BootError> {
-        cx.set_timer(0);
-        Ok(Node { state: cx.me().into(), is_copy: false, shared: Vec::new() })
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "as the code of users does")]
-    fn handle(&self, node: &mut Node, input: Input<u64>, cx: &mut Context<u64>) {
-        static SHARED: LazyLock<Arc<()>> = LazyLock::new(Arc::default);
-        let heard = if let Input::Message { message, .. } = input { message } else { 0 };
-        node.state = misrule_world::mix(node.state ^ heard ^ 1);
-        match self.1 {
-            Quirk::Random if HAS_IMAGES => {
-                node.state = RandomState::new().hash_one((node.state, std::time::Instant::now()));
-                node.shared = vec![Arc::clone(&SHARED); node.state as usize % 9];
-            }
-            Quirk::PanicsSeldomInCopies => assert!(!node.is_copy || !node.state.is_multiple_of(1_500)),
-            Quirk::PanicsInImages => assert!(!is_inside()),
-            Quirk::AbortsInImages if is_inside() => std::process::abort(),
-            Quirk::StartsThread if is_inside() => {
-                outside(|| std::thread::spawn(|| ()).join().expect("it does nothing"));
-            }
-            _ => {}
+#[expect(clippy::disallowed_methods, reason = "as the code of users does")]
+fn handle(quirk: Quirk, node: &mut Node, input: Input<u64>, cx: &mut Context<u64>) {
+    static SHARED: LazyLock<Arc<()>> = LazyLock::new(Arc::default);
+    let heard = if let Input::Message { message, .. } = input { message } else { 0 };
+    node.state = misrule_world::mix(node.state ^ heard ^ 1);
+    match quirk {
+        Quirk::Random if HAS_IMAGES => {
+            node.state = RandomState::new().hash_one((node.state, std::time::Instant::now()));
+            node.shared = vec![Arc::clone(&SHARED); node.state as usize % 9];
         }
-        cx.set_timer(0);
-        cx.send((cx.me() + 1 + (node.state >> 8) as u8 % 2) % 3, node.state);
-    }
-
-    fn kind(&self, message: &u64) -> u8 {
-        (message % 2) as u8
-    }
-
-    fn view(&self, _: &Node, _: &mut Blank) {}
-
-    fn fork(&self, node: &Node) -> Option<Node> {
-        match self.1 {
-            Quirk::ForksBadly => Some(Node { state: 0, ..node.clone() }),
-            Quirk::PanicsSeldomInCopies => Some(Node { is_copy: true, ..node.clone() }),
-            _ => None,
+        Quirk::PanicsSeldomInCopies => assert!(!node.is_copy || !node.state.is_multiple_of(1_500)),
+        Quirk::PanicsInImages => assert!(!is_inside()),
+        Quirk::AbortsInImages if is_inside() => std::process::abort(),
+        Quirk::StartsThread if is_inside() => {
+            outside(|| std::thread::spawn(|| ()).join().expect("it does nothing"));
         }
+        _ => {}
     }
+    cx.set_timer(0);
+    cx.send((cx.me() + 1 + (node.state >> 8) as u8 % 2) % 3, node.state);
 }

@@ -2,14 +2,14 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::toy::{Toy, names};
 use misrule_engine::Execution;
 use misrule_search::{Archive, Plan, Source, StrategyEntry};
 use misrule_small_raft::small_raft;
 use misrule_world::{
-    Argument, BootError, Checker, Choice, ChoiceKind, Context, Effect, FaultProfile, Fields, Input,
-    Operation, Report, Rng, Run, Seen, System, Target, Vocabulary, Watch, target,
+    Argument, Choice, ChoiceKind, Context, Effect, FaultProfile, Input, Operation, Report, Rng, Run, Target,
+    Vocabulary, Watch, target,
 };
-use std::fmt::Display;
 
 /// Runs a strategy for this many steps, and returns its plans with their choices. Every choice must be
 /// possible.
@@ -50,39 +50,13 @@ fn rounds(target: &Target, contract: &str) -> Vec<Vec<Choice>> {
     sample("rounds", &mut *open(target, contract), 50_000).into_iter().map(|(_, choices)| choices).collect()
 }
 
-/// Five nodes, of which only [`SERVER`] acts on requests. It sends a message for each, and writes a file for
-/// [`SAVE`].
-struct OneServer(Vocabulary);
-
 const SERVER: u8 = 3;
 const SAVE: u8 = 1;
 
-#[derive(Clone, Default)]
-struct Nothing;
-
-impl Fields for Nothing {
-    fn fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
-}
-
-impl Checker<OneServer> for Nothing {
-    fn reset(&mut self, _seen: &Seen<'_, OneServer>, _report: &mut Report) {}
-    fn after(&mut self, _seen: &Seen<'_, OneServer>, _report: &mut Report) {}
-}
-
-impl System for OneServer {
-    type Node = ();
-    type Message = ();
-    type View = Nothing;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, _cx: &mut Context<()>) -> Result<(), BootError> {
-        Ok(())
-    }
-
-    fn handle(&self, _node: &mut (), input: Input<()>, cx: &mut Context<()>) {
+/// Five nodes, of which only [`SERVER`] acts on requests. It sends a message for each, and writes a file for
+/// [`SAVE`].
+fn one_server() -> Target {
+    let handle = |(): &mut (), input, cx: &mut Context<()>| {
         let (SERVER, Input::Request { operation, .. }) = (cx.me(), input) else { return };
         (0..SERVER).for_each(|to| cx.send(to, ()));
         if operation == SAVE
@@ -91,25 +65,10 @@ impl System for OneServer {
             // Operations fail from a crash point on.
             let _ = (0..3).try_for_each(|at| file.write_at(at, b"x").and_then(|()| file.sync_all()));
         }
-    }
-
-    fn view(&self, _node: &(), _out: &mut Nothing) {}
-
-    fn kind(&self, _message: &()) -> u8 {
-        0
-    }
-}
-
-fn one_server() -> Target {
-    target("one-server", |_| {
-        let operations = ["ping", "save"].map(|name| Operation { name, argument: Argument::None, weight: 1 });
-        let names = Vocabulary {
-            nodes: 5,
-            kinds: vec!["Note"],
-            operations: operations.into(),
-            ..Vocabulary::default()
-        };
-        Ok((OneServer(names), Nothing))
+    };
+    target("one-server", move |_| {
+        let operations = ["ping", "save"].map(|name| Operation::new(name, Argument::None)).into();
+        Ok((Toy::new(Vocabulary { operations, ..names(5, &["Note"], &[], &[]) }, handle), ()))
     })
 }
 

@@ -1,41 +1,17 @@
 //! Clients: their choices, and how steps report them.
 
+use crate::toy::{Stepper, Toy, names};
 use misrule_world::{
-    Answer, Argument, BootError, Call, CallCounts, Checker, Choice, ChoiceKind, ClientEvent, Context,
-    Contract, Effect, Fields, Input, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Operation, Report, Run,
-    Seen, System, Vocabulary, Watch, World,
+    Answer, Argument, Call, CallCounts, Checker, Choice, ChoiceKind, ClientEvent, Context, Input, Keep,
+    Keyed, KeyedValues, MessageId, NO_CLIENT, Operation, Report, Seen, Vocabulary,
 };
 use std::fmt::Display;
-
-/// Two nodes without a replica: node 1 passes each call on to node 2, which answers it from what it holds.
-/// Node 2 writes to its log before and after it answers a put.
-struct Relay(Vocabulary);
 
 const GET: u8 = 0;
 const PUT: u8 = 1;
 const TWICE: u8 = 2;
 /// What an operator asks for.
 const TRIM: u8 = 3;
-
-impl Relay {
-    fn new(clients: u8) -> Self {
-        let keyed = |values| Argument::Keyed { keys: 2, values };
-        let operation = Operation::new;
-        Self(Vocabulary {
-            nodes: 2,
-            kinds: vec!["Pass"],
-            operations: vec![
-                operation("get", keyed(KeyedValues::None)),
-                operation("put", keyed(KeyedValues::Fresh)),
-                operation("twice", Argument::None),
-                operation("trim", Argument::None),
-            ],
-            operators: 1 << TRIM,
-            clients,
-            ..Vocabulary::default()
-        })
-    }
-}
 
 #[derive(Clone, Debug)]
 struct Pass {
@@ -46,65 +22,38 @@ struct Pass {
     retry: bool,
 }
 
-#[derive(Clone, Default)]
-struct Held([u16; 2]);
+type Relay = Toy<[u16; 2], Pass>;
 
-impl Fields for Held {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("held", &format_args!("{:?}", self.0));
-    }
-}
-
-impl System for Relay {
-    type Node = Held;
-    type Message = Pass;
-    type View = Held;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, _cx: &mut Context<Pass>) -> Result<Held, BootError> {
-        Ok(Held::default())
-    }
-
-    fn handle(&self, node: &mut Held, input: Input<Pass>, cx: &mut Context<Pass>) {
-        let Pass { operation, argument, call, .. } = match input {
-            Input::Request { operation, argument, call, retry } if cx.me() == 0 => {
-                return cx.send(1, Pass { operation, argument, call, retry });
-            }
-            Input::Request { operation, argument, call, retry } => Pass { operation, argument, call, retry },
-            Input::Message { message, .. } => message,
-            Input::Timer(_) | Input::Local(_) => return,
-        };
-        let Keyed { key, value, .. } = Keyed::of(argument);
-        let answer = match operation {
-            GET => match node.0[usize::from(key)] {
-                0 => Answer::Nothing,
-                value => Answer::Number(u32::from(value)),
-            },
-            PUT => {
-                node.0[usize::from(key)] = value;
-                let _ = cx.disk().append(b"x");
-                Answer::Nothing
-            }
-            _ => Answer::Failed,
-        };
-        let Some(call) = call else { return };
-        cx.answer(call, answer);
-        match operation {
-            PUT => drop(cx.disk().append(b"acknowledged")),
-            TWICE => cx.answer(call, Answer::Bool(true)),
-            _ => {}
+/// Two nodes without a replica: node 1 passes each call on to node 2, which answers it from what it holds.
+/// Node 2 writes to its log before and after it answers a put.
+fn handle(held: &mut [u16; 2], input: Input<Pass>, cx: &mut Context<Pass>) {
+    let Pass { operation, argument, call, .. } = match input {
+        Input::Request { operation, argument, call, retry } if cx.me() == 0 => {
+            return cx.send(1, Pass { operation, argument, call, retry });
         }
-    }
-
-    fn view(&self, node: &Held, out: &mut Held) {
-        out.0 = node.0;
-    }
-
-    fn kind(&self, _message: &Pass) -> u8 {
-        0
+        Input::Request { operation, argument, call, retry } => Pass { operation, argument, call, retry },
+        Input::Message { message, .. } => message,
+        Input::Timer(_) | Input::Local(_) => return,
+    };
+    let Keyed { key, value, .. } = Keyed::of(argument);
+    let answer = match operation {
+        GET => match held[usize::from(key)] {
+            0 => Answer::Nothing,
+            value => Answer::Number(u32::from(value)),
+        },
+        PUT => {
+            held[usize::from(key)] = value;
+            let _ = cx.disk().append(b"x");
+            Answer::Nothing
+        }
+        _ => Answer::Failed,
+    };
+    let Some(call) = call else { return };
+    cx.answer(call, answer);
+    match operation {
+        PUT => drop(cx.disk().append(b"acknowledged")),
+        TWICE => cx.answer(call, Answer::Bool(true)),
+        _ => {}
     }
 }
 
@@ -127,41 +76,32 @@ impl Checker<Relay> for Listener {
     }
 }
 
-struct Fixture {
-    run: World<Relay, Listener>,
-    report: Report,
+fn relay(clients: u8) -> Stepper {
+    let keyed = |values| Argument::Keyed { keys: 2, values };
+    let operations = vec![
+        Operation::new("get", keyed(KeyedValues::None)),
+        Operation::new("put", keyed(KeyedValues::Fresh)),
+        Operation::new("twice", Argument::None),
+        Operation::new("trim", Argument::None),
+    ];
+    let names = Vocabulary { operations, operators: 1 << TRIM, clients, ..names(2, &["Pass"], &[], &[]) };
+    Stepper::new(Toy::new(names, handle), Listener::default(), "")
 }
 
-impl Fixture {
-    fn new(clients: u8) -> Self {
-        let mut run = World::new(Relay::new(clients), Listener::default(), Contract::default());
-        let mut report = Report::default();
-        run.reset(0, Watch { trace: true, ..Watch::default() }, &mut report);
-        Self { run, report }
-    }
-
+impl Stepper {
     /// Executes a choice; returns what clients did and saw, and the lines about them.
-    fn step(&mut self, choice: Choice) -> (Vec<ClientEvent>, Vec<String>) {
-        self.run.step(choice, &mut self.report);
-        assert_eq!(self.report.effect, Effect::Applied, "{choice:?}");
+    fn events(&mut self, choice: Choice) -> (Vec<ClientEvent>, Vec<String>) {
+        let mut lines = self.apply(choice);
+        lines.retain(|line| line.starts_with("c1#") || line.starts_with("c2#"));
         let trace = self.report.trace.take().expect("traces are on");
         if let Some(heard) = trace.model.first() {
             assert_eq!(heard.after, format!("{:?}", trace.clients), "checker and trace are told the same");
         }
-        let about = |line: &String| line.starts_with("c1#") || line.starts_with("c2#");
-        (trace.clients, trace.effects.into_iter().filter(about).collect())
+        (trace.clients, lines)
     }
 
     fn lines(&mut self, choice: Choice) -> Vec<String> {
-        self.step(choice).1
-    }
-
-    fn skipped(&mut self, choice: Choice) -> &'static str {
-        self.run.step(choice, &mut self.report);
-        match self.report.effect {
-            Effect::Skipped(why) => why,
-            other @ Effect::Applied => panic!("{choice:?} was not skipped but {other:?}"),
-        }
+        self.events(choice).1
     }
 
     fn calls(&self) -> CallCounts {
@@ -184,19 +124,19 @@ fn deliver(count: u32) -> Choice {
 
 #[test]
 fn a_client_asks_waits_and_is_answered() {
-    let mut fixture = Fixture::new(2);
+    let mut fixture = relay(2);
     assert_eq!(fixture.waiting(), (0b00, 0b11));
     let put = ask(0, PUT, 1, 7, 1);
     let call = Call::new(1, 1).expect("a call");
     let Choice::Request { argument, .. } = put else { unreachable!() };
     assert_eq!(
-        fixture.step(put),
+        fixture.events(put),
         (vec![ClientEvent::Asked { call, node: 0, operation: PUT, argument }], vec!["c2#1 asked".to_owned()])
     );
     assert_eq!(fixture.waiting(), (0b10, 0b01));
-    assert_eq!(fixture.skipped(ask(1, GET, 1, 0, 1)), "the client waits for an answer");
+    assert_eq!(fixture.step(ask(1, GET, 1, 0, 1)), Err("the client waits for an answer"));
     assert_eq!(
-        fixture.step(deliver(1)),
+        fixture.events(deliver(1)),
         (
             vec![ClientEvent::Answered { call, answer: Answer::Nothing }],
             vec!["c2#1 answered nothing".to_owned()]
@@ -213,10 +153,10 @@ fn a_client_asks_waits_and_is_answered() {
 
 #[test]
 fn a_retry_is_the_same_call_and_only_one_answer_counts() {
-    let mut fixture = Fixture::new(1);
+    let mut fixture = relay(1);
     let retry = Choice::Retry { node: 1, client: 0 };
-    assert_eq!(fixture.skipped(retry), "the client has no call open");
-    fixture.step(ask(0, PUT, 0, 9, 0));
+    assert_eq!(fixture.step(retry), Err("the client has no call open"));
+    fixture.events(ask(0, PUT, 0, 9, 0));
     assert_eq!(fixture.lines(retry), ["c1#1 asked again", "c1#1 answered nothing"]);
     assert_eq!(fixture.lines(deliver(1)), ["c1#1 answered nothing (ignored: not open)"]);
     // The second of two answers in one step is too late as well.
@@ -227,17 +167,16 @@ fn a_retry_is_the_same_call_and_only_one_answer_counts() {
     let counts =
         CallCounts { asked: 2, retried: 1, answered: 2, failed: 1, ignored: 2, ..CallCounts::default() };
     assert_eq!(fixture.calls(), counts);
-    assert_eq!(fixture.run.about().faults[ChoiceKind::Retry as usize].applied, 1);
+    assert_eq!(fixture.count(ChoiceKind::Retry).1, 1);
 }
 
 #[test]
 fn a_node_knows_a_retry() {
-    let mut fixture = Fixture::new(1);
+    let mut fixture = relay(1);
     for (choice, told) in
         [(ask(0, PUT, 0, 9, 0), "retry: false"), (Choice::Retry { node: 0, client: 0 }, "retry: true")]
     {
-        fixture.run.step(choice, &mut fixture.report);
-        let effects = fixture.report.trace.take().expect("traces are on").effects;
+        let effects = fixture.apply(choice);
         assert!(
             effects.iter().any(|line| line.starts_with("sent 1->2") && line.contains(told)),
             "{effects:?}"
@@ -247,11 +186,11 @@ fn a_node_knows_a_retry() {
 
 #[test]
 fn operators_are_no_clients() {
-    let mut fixture = Fixture::new(2);
+    let mut fixture = relay(2);
     let trim = |client| Choice::Request { node: 0, operation: TRIM, argument: 0, client };
-    assert_eq!(fixture.skipped(trim(0)), "an operator asks for this, not a client");
+    assert_eq!(fixture.step(trim(0)), Err("an operator asks for this, not a client"));
     assert_eq!(fixture.run.enabled().fitted(trim(0)), trim(NO_CLIENT));
-    assert_eq!(fixture.step(trim(NO_CLIENT)), (Vec::new(), Vec::new()));
+    assert_eq!(fixture.events(trim(NO_CLIENT)), (Vec::new(), Vec::new()));
     assert_eq!((fixture.calls(), fixture.waiting()), (CallCounts::default(), (0, 0b11)));
     assert_eq!(fixture.run.enabled().asks(TRIM, |_| 0), Some(NO_CLIENT));
     assert_eq!(fixture.run.enabled().asks(PUT, |free| free - 1), Some(1));
@@ -259,17 +198,17 @@ fn operators_are_no_clients() {
 
 #[test]
 fn an_abandoned_call_is_never_answered_and_the_client_goes_on() {
-    let mut fixture = Fixture::new(1);
+    let mut fixture = relay(1);
     let abandon = Choice::Abandon { client: 0 };
-    assert_eq!(fixture.skipped(abandon), "the client has no call open");
-    fixture.step(ask(0, PUT, 0, 9, 0));
+    assert_eq!(fixture.step(abandon), Err("the client has no call open"));
+    fixture.events(ask(0, PUT, 0, 9, 0));
     let call = Call::new(0, 1).expect("a call");
     assert_eq!(
-        fixture.step(abandon),
+        fixture.events(abandon),
         (vec![ClientEvent::Abandoned { call }], vec!["c1#1 abandoned".to_owned()])
     );
     assert_eq!(fixture.waiting(), (0, 1));
-    fixture.step(ask(0, PUT, 0, 10, 0));
+    fixture.events(ask(0, PUT, 0, 10, 0));
     assert_eq!(fixture.lines(deliver(1)), ["c1#1 answered nothing (ignored: not open)"]);
     assert_eq!(fixture.lines(deliver(2)), ["c1#2 answered nothing"]);
 }
@@ -277,15 +216,15 @@ fn an_abandoned_call_is_never_answered_and_the_client_goes_on() {
 #[test]
 fn a_node_beyond_its_crash_point_answers_nothing() {
     for (at, answered) in [(0, false), (1, false), (2, true)] {
-        let mut fixture = Fixture::new(1);
-        fixture.step(Choice::CrashAt { node: 1, at, keep: Keep::NONE });
+        let mut fixture = relay(1);
+        fixture.events(Choice::CrashAt { node: 1, at, keep: Keep::NONE });
         let lines = fixture.lines(ask(1, PUT, 0, 9, 0));
         assert_eq!(lines.len(), 1 + usize::from(answered), "crash point {at}: {lines:?}");
         assert_eq!(fixture.waiting().0, u64::from(!answered));
         assert!(!fixture.run.enabled().is_up(1));
         // The call survives the node: another one may answer.
         if !answered {
-            fixture.step(Choice::Restart { node: 1 });
+            fixture.events(Choice::Restart { node: 1 });
             let lines = fixture.lines(Choice::Retry { node: 1, client: 0 });
             assert_eq!(lines, ["c1#1 asked again", "c1#1 answered nothing"]);
         }
@@ -294,9 +233,9 @@ fn a_node_beyond_its_crash_point_answers_nothing() {
 
 #[test]
 fn what_cannot_apply_is_skipped() {
-    let mut fixture = Fixture::new(2);
-    fixture.step(ask(0, PUT, 0, 9, 0));
-    fixture.step(Choice::Crash { node: 1, keep: Keep::NONE });
+    let mut fixture = relay(2);
+    fixture.events(ask(0, PUT, 0, 9, 0));
+    fixture.events(Choice::Crash { node: 1, keep: Keep::NONE });
     for (choice, why) in [
         (ask(0, PUT, 0, 9, 2), "no such client"),
         (ask(1, PUT, 0, 9, 1), "the node is down"),
@@ -309,7 +248,7 @@ fn what_cannot_apply_is_skipped() {
         (Choice::Retry { node: 0, client: NO_CLIENT }, "no such client"),
         (Choice::Abandon { client: NO_CLIENT }, "no such client"),
     ] {
-        assert_eq!(fixture.skipped(choice), why, "{choice:?}");
+        assert_eq!(fixture.step(choice), Err(why), "{choice:?}");
     }
     let enabled = fixture.run.enabled();
     assert_eq!(enabled.fitted(ask(0, PUT, 0, 9, 0)), ask(0, PUT, 0, 9, 1), "another client is free");
@@ -318,24 +257,24 @@ fn what_cannot_apply_is_skipped() {
 
 #[test]
 fn without_clients_nobody_waits() {
-    let mut fixture = Fixture::new(0);
-    assert_eq!(fixture.step(ask(0, PUT, 0, 9, NO_CLIENT)), (Vec::new(), Vec::new()));
-    assert_eq!(fixture.skipped(ask(0, PUT, 0, 9, 0)), "no such client");
-    assert_eq!(fixture.step(deliver(1)), (Vec::new(), Vec::new()));
+    let mut fixture = relay(0);
+    assert_eq!(fixture.events(ask(0, PUT, 0, 9, NO_CLIENT)), (Vec::new(), Vec::new()));
+    assert_eq!(fixture.step(ask(0, PUT, 0, 9, 0)), Err("no such client"));
+    assert_eq!(fixture.events(deliver(1)), (Vec::new(), Vec::new()));
     assert_eq!((fixture.calls(), fixture.waiting()), (CallCounts::default(), (0, 0)));
     // A vocabulary with clients takes such requests too: schedules from before it had any still mean the
     // same.
-    let mut fixture = Fixture::new(2);
-    assert_eq!(fixture.step(ask(1, PUT, 0, 9, NO_CLIENT)), (Vec::new(), Vec::new()));
+    let mut fixture = relay(2);
+    assert_eq!(fixture.events(ask(1, PUT, 0, 9, NO_CLIENT)), (Vec::new(), Vec::new()));
 }
 
 #[test]
 fn a_new_execution_knows_no_call_of_the_last() {
-    let mut fixture = Fixture::new(64);
-    let first = fixture.step(ask(0, PUT, 0, 9, 63));
+    let mut fixture = relay(64);
+    let first = fixture.events(ask(0, PUT, 0, 9, 63));
     assert_eq!(fixture.waiting(), (1 << 63, u64::MAX >> 1));
-    fixture.run.reset(0, Watch { trace: true, ..Watch::default() }, &mut fixture.report);
+    fixture.reset();
     assert_eq!(fixture.waiting(), (0, u64::MAX));
-    assert_eq!(fixture.step(ask(0, PUT, 0, 9, 63)), first);
+    assert_eq!(fixture.events(ask(0, PUT, 0, 9, 63)), first);
     assert_eq!(fixture.run.enabled().recent, [9, 0]);
 }

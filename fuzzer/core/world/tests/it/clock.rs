@@ -2,117 +2,31 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use misrule_world::{
-    Argument, BootError, Checker, Choice, Context, Contract, Effect, Fields, Input, Keep, MessageId,
-    NO_CLIENT, Operation, Report, Rng, Run, Seen, Settings, Setup, System, Vocabulary, Watch, nth_bit,
-    target,
-};
-use std::fmt::Display;
-
-/// Three nodes with timers that requests set; timer 3 is set again whenever it fires.
-struct Timers(Vocabulary);
+use crate::toy::{Stepper, Toy, names, request};
+use misrule_world::{Choice, Input, Keep, MessageId, Rng, Vocabulary, nth_bit};
 
 const REPEATS: u8 = 3;
 
-#[derive(Clone, Default)]
-struct Fired(Vec<u8>);
-
-impl Fields for Fired {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("fired", &format!("{:?}", self.0));
-    }
-}
-
-impl System for Timers {
-    type Node = Vec<u8>;
-    type Message = ();
-    type View = Fired;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, _cx: &mut Context<()>) -> Result<Vec<u8>, BootError> {
-        Ok(Vec::new())
-    }
-
-    fn handle(&self, node: &mut Vec<u8>, input: Input<()>, cx: &mut Context<()>) {
-        match input {
-            Input::Request { operation: 0, argument, .. } if argument < 4 => cx.set_timer(argument as u8),
-            Input::Request { operation: 0, argument, .. } => {
-                cx.set_timer_after((argument % 4) as u8, argument / 4);
-            }
-            Input::Request { operation: 1, argument, .. } => cx.cancel_timer(argument as u8),
-            Input::Request { .. } => cx.send(1, ()),
-            Input::Timer(timer) => {
-                node.push(timer);
-                if timer == REPEATS {
-                    cx.set_timer(timer);
-                }
-            }
-            Input::Message { .. } | Input::Local(_) => {}
+/// Three nodes with timers that requests set. The timer [`REPEATS`] is set again whenever it fires.
+fn timers(contract: &str) -> Stepper {
+    let names = names(3, &["M"], &["a", "b", "c", "repeats"], &["set", "cancel", "send"]);
+    let names = Vocabulary { timer_ticks: vec![1, 1, 1, 2], ..names };
+    let system = Toy::new(names, |(), input, cx| match input {
+        Input::Request { operation: 0, argument, .. } if argument < 4 => cx.set_timer(argument as u8),
+        Input::Request { operation: 0, argument, .. } => {
+            cx.set_timer_after((argument % 4) as u8, argument / 4);
         }
-    }
-
-    fn view(&self, node: &Vec<u8>, out: &mut Fired) {
-        out.0.clone_from(node);
-    }
-
-    fn kind(&self, (): &()) -> u8 {
-        0
-    }
+        Input::Request { operation: 1, argument, .. } => cx.cancel_timer(argument as u8),
+        Input::Request { .. } => cx.send(1, ()),
+        Input::Timer(REPEATS) => cx.set_timer(REPEATS),
+        _ => {}
+    });
+    Stepper::new(system, (), contract)
 }
 
-struct Unchecked;
-
-impl Checker<Timers> for Unchecked {
-    fn reset(&mut self, _seen: &Seen<'_, Timers>, _report: &mut Report) {}
-    fn after(&mut self, _seen: &Seen<'_, Timers>, _report: &mut Report) {}
-}
-
-/// An execution under a contract.
-struct Timed {
-    run: Box<dyn Run>,
-    report: Report,
-}
-
-impl Timed {
-    fn new(contract: &str) -> Self {
-        let target = target("timers", |_| {
-            let operation = |name| Operation { name, argument: Argument::Fresh, weight: 1 };
-            let operations = vec![operation("set"), operation("cancel"), operation("send")];
-            let timers = vec!["a", "b", "c", "repeats"];
-            let vocabulary = Vocabulary {
-                nodes: 3,
-                kinds: vec!["M"],
-                timers,
-                timer_ticks: vec![1, 1, 1, 2],
-                operations,
-                ..Vocabulary::default()
-            };
-            Ok((Timers(vocabulary), Unchecked))
-        });
-        let contract = Contract::default().overridden(contract).unwrap();
-        let setup = Setup { settings: Settings::default(), contract, lenses: Vec::new() };
-        let mut timed = Self { run: target.open(&setup).unwrap(), report: Report::default() };
-        timed.reset();
-        timed
-    }
-
-    fn reset(&mut self) {
-        self.run.reset(1, Watch { trace: true, ..Watch::default() }, &mut self.report);
-    }
-
-    fn step(&mut self, choice: Choice) -> Result<(), &'static str> {
-        self.run.step(choice, &mut self.report);
-        match self.report.effect {
-            Effect::Applied => Ok(()),
-            Effect::Skipped(why) => Err(why),
-        }
-    }
-
+impl Stepper {
     fn ask(&mut self, node: u8, operation: u8, argument: u32) {
-        self.step(Choice::Request { node, operation, client: NO_CLIENT, argument }).unwrap();
+        self.apply(request(node, operation, argument));
     }
 
     /// Sets a timer that takes so many ticks.
@@ -146,7 +60,7 @@ const LATER: Result<(), &str> = Err("another timer or message comes first");
 
 /// Fires timers of all nodes, each of which is set again, and says whether none ran ahead of another.
 fn takes_turns(contract: &str) -> bool {
-    let mut timed = Timed::new(contract);
+    let mut timed = timers(contract);
     let mut rng = Rng::new(1);
     (0..3).for_each(|node| timed.ask(node, 0, REPEATS.into()));
     (0..200).all(|_| {
@@ -165,7 +79,7 @@ fn equal_timers_of_exact_clocks_fire_in_the_order_in_which_they_were_set() {
 
 /// How often of 500 times a timer of 300 ticks fires before one of 100 that was set at the same time.
 fn inversions(contract: &str) -> u32 {
-    let mut timed = Timed::new(contract);
+    let mut timed = timers(contract);
     let mut rng = Rng::new(1);
     (0..500).fold(0, |count, _| {
         timed.reset();
@@ -192,7 +106,7 @@ fn timers_are_inverted_where_clocks_differ_enough() {
 
 #[test]
 fn time_moves_with_timers_and_is_told() {
-    let mut timed = Timed::new("clock=within-0%");
+    let mut timed = timers("clock=within-0%");
     timed.set(0, 0, 100);
     timed.ask(0, 0, 1);
     assert_eq!(timed.fire(0, 0), LATER);
@@ -204,11 +118,11 @@ fn time_moves_with_timers_and_is_told() {
     timed.fire(0, 0).unwrap();
     assert_eq!(timed.time(), Some("100.000"));
     assert_eq!(timed.fire(0, 0), Err("the timer is not set"));
-    let mut timed = Timed::new("clock=within-25%");
+    let mut timed = timers("clock=within-25%");
     timed.set(0, 0, 100);
     timed.fire(0, 0).unwrap();
     assert_eq!(timed.time(), Some("80.000"), "the earliest");
-    let mut free = Timed::new("clock=free");
+    let mut free = timers("clock=free");
     free.set(0, 0, 100);
     free.ask(0, 0, 1);
     free.fire(0, 0).unwrap();
@@ -217,7 +131,7 @@ fn time_moves_with_timers_and_is_told() {
 
 #[test]
 fn setting_again_starts_anew_and_cancelled_timers_hold_nothing_up() {
-    let mut timed = Timed::new("clock=within-0%");
+    let mut timed = timers("clock=within-0%");
     timed.set(0, 0, 10);
     timed.set(1, 1, 30);
     assert_eq!(timed.fire(1, 1), LATER);
@@ -232,7 +146,7 @@ fn setting_again_starts_anew_and_cancelled_timers_hold_nothing_up() {
 
 #[test]
 fn the_timers_of_a_stopped_node_are_gone() {
-    let mut timed = Timed::new("clock=within-0%");
+    let mut timed = timers("clock=within-0%");
     timed.set(0, 0, 10);
     timed.set(1, 1, 30);
     timed.step(Choice::Crash { node: 0, keep: Keep::NONE }).unwrap();
@@ -247,7 +161,7 @@ fn the_timers_of_a_stopped_node_are_gone() {
 #[test]
 fn messages_with_a_bounded_delay_come_before_timers_that_are_later() {
     let deliver = |count| Choice::Deliver(MessageId::new(0, 1, 0, count));
-    let mut timed = Timed::new("clock=within-0%,delay=5");
+    let mut timed = timers("clock=within-0%,delay=5");
     timed.ask(0, 0, REPEATS.into());
     timed.ask(0, 2, 0);
     timed.fire(0, REPEATS).unwrap();
@@ -274,7 +188,7 @@ fn messages_with_a_bounded_delay_come_before_timers_that_are_later() {
 #[test]
 fn something_may_always_fire_while_a_timer_is_set() {
     for contract in ["clock=within-0%", "clock=within-10%", "clock=within-90%", "clock=free"] {
-        let mut timed = Timed::new(contract);
+        let mut timed = timers(contract);
         let mut rng = Rng::new(7);
         timed.ask(0, 0, REPEATS.into());
         for _ in 0..2_000 {
@@ -291,7 +205,7 @@ fn something_may_always_fire_while_a_timer_is_set() {
 #[test]
 fn a_recovery_has_rounds_and_no_simulated_time() {
     let deliver = |count| Choice::Deliver(MessageId::new(0, 1, 0, count));
-    let mut timed = Timed::new("clock=within-0%,delay=5");
+    let mut timed = timers("clock=within-0%,delay=5");
     timed.set(0, 0, 10);
     timed.set(1, 1, 30);
     timed.set(2, 2, 20);
@@ -315,7 +229,7 @@ fn a_recovery_has_rounds_and_no_simulated_time() {
 #[test]
 fn a_jump_makes_the_timers_of_one_node_due_earlier_or_later() {
     let jump = |node, ticks| Choice::Jump { node, ticks };
-    let mut timed = Timed::new("clock=within-0%,jumps=50");
+    let mut timed = timers("clock=within-0%,jumps=50");
     timed.set(0, 0, 100);
     timed.set(1, 1, 80);
     assert_eq!(timed.fire(0, 0), LATER);
@@ -333,5 +247,5 @@ fn a_jump_makes_the_timers_of_one_node_due_earlier_or_later() {
     assert_eq!(timed.step(jump(1, 5)), Err("no timer is set there"));
     assert_eq!(timed.step(jump(9, 5)), Err("no timer is set there"));
     assert_eq!(timed.step(jump(1, -51)), Err("the contract does not let a clock jump so far"));
-    assert_eq!(Timed::new("clock=free").step(jump(0, 5)), Err("timers are free"));
+    assert_eq!(timers("clock=free").step(jump(0, 5)), Err("timers are free"));
 }

@@ -8,3 +8,4 @@ mod dropped_nodes;
 mod links;
 mod log_allocation;
 mod numbering;
+mod toy;

@@ -4,32 +4,15 @@
 
 mod relay;
 
-use crate::common::{MODE, drawn, setup};
+use crate::common::{SEED, drawn, executed, open, replayed, setup};
 use misrule_engine::explain::explain;
-use misrule_engine::{
-    Attempts, Budget, Execution, Failure, Opened, ShouldContinue, execute_explicit, replay, settings_with,
-};
-use misrule_world::{
-    Choice, ChoiceKind, FaultProfile, MessageId, NO_CLIENT, Run, Schedule, Setting, Setup, Target,
-};
+use misrule_engine::{Attempts, Budget, Execution, Failure, Opened, ShouldContinue, settings_with};
+use misrule_world::{Choice, ChoiceKind, FaultProfile, MessageId, NO_CLIENT, Setting, Setup, Target};
 use relay::{LARGE, relay};
-
-fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
-    relay().open(&setup(&relay(), settings, &[])).unwrap()
-}
 
 /// The first failure of a drawn execution, minimized. Checks that it replays under the settings that it
 /// names.
 fn minimized(
-    settings: &[(&str, &str)],
-    faults: FaultProfile,
-    budget: Budget,
-    should_continue: &mut ShouldContinue<'_>,
-) -> Failure {
-    minimized_on(&relay(), settings, faults, budget, should_continue)
-}
-
-fn minimized_on(
     target: &Target,
     settings: &[(&str, &str)],
     faults: FaultProfile,
@@ -42,21 +25,13 @@ fn minimized_on(
         (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
     let Execution { violation, choices, .. } = found.unwrap();
     let opened = Opened { target, setup, run: &mut *run, drawn: None, keeps_end: false };
-    let failure = Failure::examine_captured(
-        opened,
-        MODE.seed,
-        violation.unwrap(),
-        choices,
-        None,
-        budget,
-        should_continue,
-    );
+    let failure =
+        Failure::examine_captured(opened, SEED, violation.unwrap(), choices, None, budget, should_continue);
 
     let changes = failure.shrunk.iter().map(|it| (&*it.name, &*it.to));
     let smaller =
         Setup { settings: settings_with(target, &setup.settings, changes).unwrap(), ..setup.clone() };
-    let mut execution = Execution::default();
-    execute_explicit(&mut *target.open(&smaller).unwrap(), MODE, &failure.minimized, &mut execution);
+    let execution = executed(&mut *target.open(&smaller).unwrap(), &failure.minimized);
     assert_eq!(
         (execution.fingerprint(), &execution.choices),
         (Some(failure.fingerprint), &failure.minimized)
@@ -65,7 +40,7 @@ fn minimized_on(
 }
 
 fn fully(settings: &[(&str, &str)], faults: FaultProfile) -> Failure {
-    minimized(settings, faults, Budget::default(), &mut |_| true)
+    minimized(&relay(), settings, faults, Budget::default(), &mut |_| true)
 }
 
 fn shrunk(failure: &Failure) -> String {
@@ -102,7 +77,7 @@ fn a_number_goes_below_its_default_only_where_the_target_promises_to_survive_tha
     };
     let length = |target: &Target| {
         let failure =
-            minimized_on(target, &[("clients", "9")], FaultProfile::None, Budget::default(), &mut |_| true);
+            minimized(target, &[("clients", "9")], FaultProfile::None, Budget::default(), &mut |_| true);
         (failure.minimized.len(), shrunk(&failure).contains("batch 8->3"))
     };
     assert_eq!(length(&large_batches()), (10, false));
@@ -123,7 +98,7 @@ fn a_number_that_keeps_every_schedule_long_is_lowered_before_the_budget_ends() {
     for (spare, steps) in [("0", 1_100_000), ("5", 2_100_000)] {
         let budget = Budget { stop_after_steps: steps, ..Budget::default() };
         let settings = [("nodes", "2"), ("spare", spare)];
-        let failure = minimized_on(&target, &settings, FaultProfile::None, budget, &mut |_| true);
+        let failure = minimized(&target, &settings, FaultProfile::None, budget, &mut |_| true);
         assert_eq!((failure.minimized.len(), failure.minimal), (4, true), "{steps}");
     }
 }
@@ -138,7 +113,7 @@ fn a_setting_stays_if_the_failure_would_need_other_faults() {
 #[test]
 fn every_limit_leaves_a_schedule_that_fits_its_settings() {
     let all = fully(&WIDE, FaultProfile::None).executions_minimize;
-    let mut original = open(&WIDE);
+    let mut original = open(&relay(), &WIDE, "");
     for limit in (2..all).step_by(all as usize / 5) {
         let budget = Budget { stop_after_executions: limit, ..Budget::default() };
         let mut best = Vec::new();
@@ -147,22 +122,21 @@ fn every_limit_leaves_a_schedule_that_fits_its_settings() {
             (best, asked) = (attempts.choices(), asked + 1);
             asked < limit
         };
-        let stopped = minimized(&WIDE, FaultProfile::None, Budget::default(), &mut should_continue);
-        for failure in [&stopped, &minimized(&WIDE, FaultProfile::None, budget, &mut |_| true)] {
+        let stopped = minimized(&relay(), &WIDE, FaultProfile::None, Budget::default(), &mut should_continue);
+        for failure in [&stopped, &minimized(&relay(), &WIDE, FaultProfile::None, budget, &mut |_| true)] {
             assert!(failure.executions_minimize <= limit + 2, "{} of {limit}", failure.executions_minimize);
             assert!(!failure.minimal, "{limit} of {all}");
         }
         // Whoever saves the best schedule so far knows only the campaign's settings.
-        let mut execution = Execution::default();
-        execute_explicit(&mut *original, MODE, &best, &mut execution);
-        assert_eq!(execution.fingerprint(), Some(stopped.fingerprint));
+        assert_eq!(executed(&mut *original, &best).fingerprint(), Some(stopped.fingerprint));
     }
 }
 
 #[test]
 fn steps_that_only_shift_later_draws_are_deleted_quickly() {
     let budget = Budget { stop_after_executions: 400, ..Budget::default() };
-    let failure = minimized(&[("batch", "2"), ("noise", "on")], FaultProfile::None, budget, &mut |_| true);
+    let failure =
+        minimized(&relay(), &[("batch", "2"), ("noise", "on")], FaultProfile::None, budget, &mut |_| true);
     // Two requests, a delivery and a tick, and a pin for each step that needs luck.
     assert!(failure.found.len() > 100 && failure.minimized.len() <= 7, "{:?}", failure.minimized);
 }
@@ -172,11 +146,10 @@ fn a_panic_names_the_requests_in_its_causal_past() {
     let add = |node, argument| Choice::Request { node, operation: 0, client: NO_CLIENT, argument };
     let batch = Choice::Deliver(MessageId::new(0, 1, 0, 1));
     let tick = Choice::Timer { node: 1, timer: 0 };
-    let choices = vec![add(0, 50), add(2, 1), add(0, 60), add(0, 2), batch, add(2, 3), tick];
-    let mut run = open(&[("batch", "2")]);
-    let schedule = Schedule { choices, tail: None };
-    let shown = replay(&mut *run, MODE.seed, &schedule, MODE.watch, true, &mut |_, _| {});
-    let explanation = explain(&mut *run, MODE.seed, &shown);
+    let choices = [add(0, 50), add(2, 1), add(0, 60), add(0, 2), batch, add(2, 3), tick];
+    let mut run = open(&relay(), &[("batch", "2")], "");
+    let shown = replayed(&mut *run, &choices);
+    let explanation = explain(&mut *run, SEED, &shown);
     assert_eq!(explanation.requests, [1, 3]);
     assert!(
         explanation.requests.iter().all(|step| explanation.steps.contains(step)),

@@ -1,67 +1,38 @@
 //! Timeouts grow in a long recovery, and a heartbeat's fastest. That must not cause a stall.
 
-use super::replayed;
+use crate::common::{open, replayed};
+use crate::toy::{Liveness, Toy, names};
 use misrule_engine::{RecoveryEnd, SPEC, replay};
 use misrule_world::observe::{Observer, SpecCounts, Step};
 use misrule_world::{
-    Argument, BootError, Checker, Choice, Context, Contract, Fields, Input, Key, NodeId, Operation,
-    Recovering, Recovers, Recovery, Report, Schedule, Seen, Setup, System, Violation, Vocabulary, World,
-    target,
+    Argument, Choice, Contract, Input, Key, NodeId, Operation, Recovering, Recovers, Recovery, Schedule,
+    Violation, Vocabulary, World, target,
 };
 use std::any::Any;
-use std::fmt::Display;
 
 const BEAT: u8 = 0;
 const TIMEOUT: u8 = 1;
 
-/// The beats since the last timeout.
-#[derive(Clone, Copy, Debug, Default)]
-struct Beats(u32);
+/// Its node counts the beats since the last timeout.
+type Heart = Toy<u32>;
 
-impl Fields for Beats {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("beats", &self.0);
-    }
-}
-
-/// Each beat puts off a timeout, if the vocabulary has one. That would undo all beats.
-struct Heart(Vocabulary);
-
-impl System for Heart {
-    type Node = Beats;
-    type Message = ();
-    type View = Beats;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, cx: &mut Context<()>) -> Result<Beats, BootError> {
-        cx.set_timer(BEAT);
-        Ok(Beats(0))
-    }
-
-    fn handle(&self, node: &mut Beats, input: Input<()>, cx: &mut Context<()>) {
-        match input {
-            Input::Timer(BEAT) => {
-                node.0 += 1;
-                cx.set_timer(BEAT);
-                if self.0.timers.len() > 1 {
-                    cx.set_timer(TIMEOUT);
-                }
+/// Each beat puts off a timeout, if there is a timer for one. That would undo all beats.
+fn heart(timers: &[&'static str]) -> Heart {
+    let has_timeout = timers.len() > 1;
+    let operations = vec![Operation::new("wait", Argument::None)];
+    let names = Vocabulary { operations, ..names(1, &["None"], timers, &[]) };
+    let heart = Heart::new(names, move |beats, input, cx| match input {
+        Input::Timer(BEAT) => {
+            *beats += 1;
+            cx.set_timer(BEAT);
+            if has_timeout {
+                cx.set_timer(TIMEOUT);
             }
-            Input::Timer(_) => node.0 = 0,
-            _ => {}
         }
-    }
-
-    fn view(&self, node: &Beats, out: &mut Beats) {
-        *out = *node;
-    }
-
-    fn kind(&self, (): &()) -> u8 {
-        0
-    }
+        Input::Timer(_) => *beats = 0,
+        _ => {}
+    });
+    heart.ticking()
 }
 
 /// Beats in a row.
@@ -73,16 +44,6 @@ struct Needs {
     is_measured: bool,
     keeps_pace: bool,
     steps_max: Option<u32>,
-}
-
-impl Checker<Heart> for Needs {
-    fn reset(&mut self, _: &Seen<'_, Heart>, _: &mut Report) {}
-
-    fn after(&mut self, _: &Seen<'_, Heart>, _: &mut Report) {}
-
-    fn recovers(&self) -> Option<&dyn Recovers<Heart>> {
-        Some(self)
-    }
 }
 
 impl Recovers<Heart> for Needs {
@@ -132,10 +93,7 @@ fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
     ] {
         for timers in [vec!["beat"], vec!["beat", "timeout"]] {
             let case = format!("{needs:?} with {timers:?}");
-            let operations = vec![Operation { name: "wait", argument: Argument::None, weight: 1 }];
-            let vocabulary =
-                Vocabulary { nodes: 1, kinds: vec!["None"], timers, operations, ..Vocabulary::default() };
-            let mut world = World::new(Heart(vocabulary), needs, Contract::default());
+            let mut world = World::new(heart(&timers), Liveness(Some(needs)), Contract::default());
             let shown = replayed(&mut world, &[Choice::Recover { core: 1 }]);
             let recovered = shown.recovery.unwrap();
             assert_eq!(recovered.end, end, "{case}");
@@ -181,13 +139,9 @@ impl Observer for Late {
 #[test]
 fn a_withdrawn_stall_hides_no_check_that_was_put_off() {
     for progress in [20, 300] {
-        let make = move |_: &Setup| {
-            let vocabulary =
-                Vocabulary { nodes: 1, kinds: vec!["None"], timers: vec!["beat"], ..Vocabulary::default() };
-            Ok((Heart(vocabulary), Needs { progress, ..Needs::default() }))
-        };
-        let heart = target("heart", make).observed(|_| Ok(Box::new(Late { has_seen: false })));
-        let mut run = heart.open(&crate::common::setup(&heart, &[], &[])).unwrap();
+        let needs = Needs { progress, ..Needs::default() };
+        let heart = target("heart", move |_| Ok((heart(&["beat"]), Liveness(Some(needs)))));
+        let mut run = open(&heart.observed(|_| Ok(Box::new(Late { has_seen: false }))), &[], "");
         let schedule = Schedule { choices: vec![Choice::Recover { core: 1 }], tail: None };
         let shown = replay(&mut *run, 0, &schedule, SPEC, false, &mut |_, _| {});
         assert_eq!(shown.violation.map(|it| it.property).as_deref(), Some("put-off"), "{progress}");

@@ -1,25 +1,16 @@
 //! Recoveries: what the fair driver does, what stalls and what does not.
 
 mod drift;
+mod elects;
 mod probes;
-mod toy;
 
-use crate::common::{MODE, drawn, found, setup, two_phase_commit};
-use misrule_engine::{Budget, Execution, Failure, RecoveryEnd, Replay, execute_explicit, replay};
-use misrule_world::{Choice, Core, FaultProfile, MessageId, NO_CLIENT, Report, Run, Schedule, Tail, Watch};
-use toy::elects;
+use crate::common::{SEED, drawn, executed, found, open, replayed, two_phase_commit};
+use crate::toy::request;
+use elects::elects;
+use misrule_engine::{Budget, Failure, RecoveryEnd, replay};
+use misrule_world::{Choice, Core, FaultProfile, MessageId, Report, Schedule, Tail, Watch};
 
 const ALL: Choice = Choice::Recover { core: 0b111 };
-
-fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
-    let target = elects();
-    target.open(&setup(&target, settings, &[])).expect("a valid setup")
-}
-
-fn replayed(run: &mut dyn Run, choices: &[Choice]) -> Replay {
-    let schedule = Schedule { choices: choices.to_vec(), tail: None };
-    replay(run, MODE.seed, &schedule, Watch::default(), true, &mut |_, _| {})
-}
 
 /// Elections of all nodes in one term: every request for a vote is lost, nobody is elected.
 fn all_lose() -> Vec<Choice> {
@@ -31,7 +22,7 @@ fn all_lose() -> Vec<Choice> {
 
 #[test]
 fn a_sound_protocol_recovers_from_everything() {
-    let mut world = open(&[]);
+    let mut world = elects(&[]);
     for (seed, core) in (0..600).zip([0b111, 0b011, 0b101, 0b110].into_iter().cycle()) {
         let execution = drawn(&mut *world, &[Choice::Recover { core }], FaultProfile::Default, seed, 300);
         let recovered = execution.recovery.expect("nothing fails before");
@@ -41,14 +32,14 @@ fn a_sound_protocol_recovers_from_everything() {
 
 #[test]
 fn without_a_policy_a_recovery_refutes_nothing() {
-    let shown = replayed(&mut *open(&[("promises", "no")]), &[ALL]);
+    let shown = replayed(&mut *elects(&[("promises", "no")]), &[ALL]);
     let recovered = shown.recovery.unwrap();
     assert_eq!((recovered.end, recovered.steps, shown.violation), (RecoveryEnd::Unknown, 0, None));
 }
 
 /// A planted stall or growth is found, and is as good as any other failure.
 fn is_found(bug: &str, checker: &str, property: &str, says: &str) -> Failure {
-    let mut world = open(&[("bug", bug)]);
+    let mut world = elects(&[("bug", bug)]);
     let failure = found(&mut *world, &[ALL], FaultProfile::Default, 0..100, 100).expect(bug);
     assert_eq!((failure.violation.checker, failure.violation.property.as_str()), (checker, property));
     assert!(failure.violation.message.contains(says), "{}", failure.violation.message);
@@ -61,11 +52,10 @@ fn is_found(bug: &str, checker: &str, property: &str, says: &str) -> Failure {
     assert_eq!(first.recovery.map(|recovered| recovered.end), Some(RecoveryEnd::Stalled));
 
     // No choice can be left out, and the recovery is of all nodes where that shows it too.
-    let mut execution = Execution::default();
     for at in 0..failure.minimized.len() {
         let mut choices = failure.minimized.clone();
         choices.remove(at);
-        execute_explicit(&mut *world, MODE, &choices, &mut execution);
+        let execution = executed(&mut *world, &choices);
         assert_ne!(execution.fingerprint(), Some(failure.fingerprint), "choice {at} can be left out");
     }
     failure
@@ -91,7 +81,7 @@ fn messages_and_disks_without_bound_are_found() {
 
 #[test]
 fn nodes_that_gave_up_are_started_again() {
-    let mut world = open(&[("bug", "gives-up")]);
+    let mut world = elects(&[("bug", "gives-up")]);
     let give_up: Vec<Choice> = (0..3).map(|node| Choice::Timer { node, timer: 0 }).collect();
     let shown = replayed(&mut *world, &[&give_up[..], &[ALL]].concat());
     let restarted = shown.trace.steps.iter().filter(|step| step.recovery).filter_map(|step| step.choice);
@@ -110,17 +100,13 @@ fn a_recovery_restarts_and_heals_its_core_and_freezes_the_rest() {
         Choice::Timer { node: 2, timer: 0 },
         Choice::Recover { core: 0b011 },
     ];
-    let shown = replayed(&mut *open(&[]), &before);
+    let shown = replayed(&mut *elects(&[]), &before);
     assert_eq!((shown.violation, shown.skipped), (None, 0));
     assert_eq!(shown.recovery.unwrap().end, RecoveryEnd::Progressed);
     let begin = &shown.trace.steps[before.len()];
     assert_eq!((begin.choice, begin.recovery), (Some(before[5]), false));
     let effects = begin.details.effects.join(", ");
-    assert_eq!(
-        effects,
-        "cut 1->3, healed 1->2, healed 2->1, cut 2->3, cut 3->1, cut 3->2, cut 3->3"
-            .replace("cut 1->3, healed 1->2", "healed 1->2, cut 1->3")
-    );
+    assert_eq!(effects, "healed 1->2, cut 1->3, healed 2->1, cut 2->3, cut 3->1, cut 3->2, cut 3->3");
     let steps = &shown.trace.steps[before.len() + 1..];
     assert_eq!(steps.len(), shown.recovery.unwrap().steps as usize);
     assert_eq!(steps[0].choice, Some(Choice::Restart { node: 0 }));
@@ -133,7 +119,7 @@ fn a_recovery_restarts_and_heals_its_core_and_freezes_the_rest() {
 #[test]
 fn each_client_asks_every_node() {
     for clients in 1..=8 {
-        let mut world = open(&[("clients", &clients.to_string()), ("bug", "no-retry")]);
+        let mut world = elects(&[("clients", &clients.to_string()), ("bug", "no-retry")]);
         let shown = replayed(&mut *world, &[&all_lose()[..], &[ALL]].concat());
         let mut asked = vec![0; clients];
         for step in &shown.trace.steps {
@@ -154,17 +140,17 @@ fn a_perpetual_partition_refutes_nothing() {
         (0b011, RecoveryEnd::Progressed),
         (0b111, RecoveryEnd::Progressed),
     ] {
-        let shown = replayed(&mut *open(&[]), &[Choice::Recover { core }]);
+        let shown = replayed(&mut *elects(&[]), &[Choice::Recover { core }]);
         assert_eq!((shown.recovery.unwrap().end, shown.violation), (end, None), "{}", Core(core));
     }
     let choices = [&all_lose()[..], &[Choice::Recover { core: 0b001 }]].concat();
-    assert_eq!(replayed(&mut *open(&[("bug", "no-retry")]), &choices).violation, None);
+    assert_eq!(replayed(&mut *elects(&[("bug", "no-retry")]), &choices).violation, None);
 }
 
 #[test]
 fn a_recovery_comes_last() {
     let choices = [ALL, Choice::Timer { node: 0, timer: 0 }];
-    let shown = replayed(&mut *open(&[]), &choices);
+    let shown = replayed(&mut *elects(&[]), &choices);
     assert_eq!((shown.skipped, shown.choices, shown.recovery), (1, choices[1..].to_vec(), None));
 }
 
@@ -172,23 +158,19 @@ fn a_recovery_comes_last() {
 fn a_recovery_follows_a_tail() {
     let tail = Tail { seed: 3, steps: 40, faults: FaultProfile::Heavy };
     let schedule = Schedule { choices: vec![ALL], tail: Some(tail) };
-    let mut world = open(&[]);
-    let drawn = replay(&mut *world, MODE.seed, &schedule, Watch::default(), false, &mut |_, _| {});
+    let mut world = elects(&[]);
+    let drawn = replay(&mut *world, SEED, &schedule, Watch::default(), false, &mut |_, _| {});
     assert_eq!((drawn.steps(), drawn.choices.len(), drawn.choices.last()), (40, 41, Some(&ALL)));
     assert_eq!(replayed(&mut *world, &drawn.choices).trace_hash, drawn.trace_hash);
 }
 
 #[test]
 fn all_nodes_come_back_where_that_fails_too() {
-    let mut world = open(&[("bug", "no-retry")]);
-    let choices =
-        [&all_lose()[..], &[Choice::Request { node: 0, operation: 0, argument: 1, client: NO_CLIENT }]]
-            .concat();
-    let choices = [choices, vec![Choice::Recover { core: 0b110 }]].concat();
+    let mut world = elects(&[("bug", "no-retry")]);
+    let choices = [&all_lose()[..], &[request(0, 0, 1), Choice::Recover { core: 0b110 }]].concat();
     let violation = replayed(&mut *world, &choices).violation.expect("a stall");
     assert!(violation.message.contains("without n1: n2 waits"), "{}", violation.message);
-    let failure =
-        Failure::examine(&mut *world, MODE.seed, violation, choices, Budget::default(), &mut |_| true);
+    let failure = Failure::examine(&mut *world, SEED, violation, choices, Budget::default(), &mut |_| true);
     assert_eq!(failure.minimized.last(), Some(&ALL), "{:?}", failure.minimized);
     assert!(failure.violation.message.contains("all nodes run"), "{}", failure.violation.message);
     assert!(!failure.minimized.iter().any(|choice| matches!(choice, Choice::Request { .. })));
@@ -196,20 +178,14 @@ fn all_nodes_come_back_where_that_fails_too() {
 
 #[test]
 fn other_checkers_fail_in_recoveries_too() {
-    let target = two_phase_commit();
-    let mut world = target.open(&setup(&target, &[("bug", "commit-on-first-yes")], &[])).unwrap();
-    let choices = [
-        Choice::Request { node: 0, operation: 0, argument: 0, client: NO_CLIENT },
-        Choice::Recover { core: 0b1111 },
-    ];
+    let mut world = open(&two_phase_commit(), &[("bug", "commit-on-first-yes")], "");
+    let choices = [request(0, 0, 0), Choice::Recover { core: 0b1111 }];
     let shown = replayed(&mut *world, &choices);
     let violation = shown.violation.clone().expect("a commit without every vote");
     assert_eq!(violation.property, "one-outcome");
     assert_eq!(shown.recovery.unwrap().end, RecoveryEnd::Failed);
     let failure =
-        Failure::examine(&mut *world, MODE.seed, violation, choices.to_vec(), Budget::default(), &mut |_| {
-            true
-        });
+        Failure::examine(&mut *world, SEED, violation, choices.to_vec(), Budget::default(), &mut |_| true);
     let spelled_out = replayed(&mut *world, &failure.minimized);
     assert_eq!(spelled_out.recovery, None);
     assert_eq!(spelled_out.violation.unwrap().property, "one-outcome");
@@ -219,12 +195,9 @@ fn other_checkers_fail_in_recoveries_too() {
 /// and decide what clients ask for; server 3 refuses that leader, and learns nothing as long as it stays.
 #[test]
 fn omnipaxos_leaves_out_a_server_that_promised_a_leader_who_went_away() {
-    let target = misrule_omnipaxos::omnipaxos();
-    let mut setup = setup(&target, &[("trim", "off"), ("nodes", "5")], &[]);
-    setup.contract = target.contract.overridden("fifo").unwrap();
-    let mut world = target.open(&setup).unwrap();
+    let mut world = open(&misrule_omnipaxos::omnipaxos(), &[("trim", "off"), ("nodes", "5")], "fifo");
     let mut choices = vec![Choice::Timer { node: 4, timer: 0 }];
-    world.reset(MODE.seed, Watch::default(), &mut Report::default());
+    world.reset(SEED, Watch::default(), &mut Report::default());
     world.step(choices[0], &mut Report::default());
     choices.extend(world.enabled().links.waiting(4, 2).map(|(id, _)| Choice::Deliver(id)).take(2));
     choices.push(Choice::Recover { core: 0b0_1111 });

@@ -1,11 +1,11 @@
 //! Every kind of request must finish, on a service whose nodes answer what a table says.
 
 use super::{ALL, replayed};
+use crate::toy::{Liveness, Toy, names};
 use misrule_engine::{RecoveryEnd, Replay};
-use misrule_models::fields;
 use misrule_world::{
-    Answer, Argument, BootError, Call, Checker, Context, Duty, Input, NodeId, Operation, Recovering,
-    Recovers, Recovery, Report, Seen, System, Vocabulary, target,
+    Answer, Argument, Call, Context, Contract, Duty, Input, NodeId, Operation, Recovering, Recovers,
+    Recovery, Vocabulary, World,
 };
 
 const GET: u8 = 1;
@@ -15,9 +15,9 @@ const MOVE: u8 = 2;
 /// `e`rrs, or ignores (`-`).
 type Table = [&'static str; 3];
 
-struct Service(Vocabulary, Table);
+type Service = Toy<Node>;
 
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 struct Node {
     served: u8,
     has_erred: bool,
@@ -25,73 +25,38 @@ struct Node {
     slow: Option<(Call, u32)>,
 }
 
-fields!(Node { served });
-
-impl System for Service {
-    type Node = Node;
-    type Message = ();
-    type View = Node;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.0
-    }
-
-    fn boot(&self, cx: &mut Context<()>) -> Result<Node, BootError> {
-        cx.set_timer(0);
-        Ok(Node::default())
-    }
-
-    fn handle(&self, node: &mut Node, input: Input<()>, cx: &mut Context<()>) {
-        cx.set_timer(0);
-        if let Input::Request { operation, call, .. } = input {
-            node.has_erred = false;
-            match (self.1[usize::from(operation)].as_bytes()[usize::from(cx.me())], call) {
-                (b'-', _) => {}
-                // A first call, the first short attempts, and the long one.
-                (b'l', _) if node.ignored < 33 => node.ignored += 1,
-                (b'e', _) => node.has_erred = true,
-                (b'r', Some(call)) => cx.answer(call, Answer::Failed),
-                // Each retry starts the wait again.
-                (b's', Some(call)) => node.slow = Some((call, 100)),
-                _ => {
-                    node.served |= 1 << operation;
-                    if let Some(call) = call {
-                        cx.answer(call, Answer::Nothing);
-                    }
+fn handle(table: Table, node: &mut Node, input: Input<()>, cx: &mut Context<()>) {
+    cx.set_timer(0);
+    if let Input::Request { operation, call, .. } = input {
+        node.has_erred = false;
+        match (table[usize::from(operation)].as_bytes()[usize::from(cx.me())], call) {
+            (b'-', _) => {}
+            // A first call, the first short attempts, and the long one.
+            (b'l', _) if node.ignored < 33 => node.ignored += 1,
+            (b'e', _) => node.has_erred = true,
+            (b'r', Some(call)) => cx.answer(call, Answer::Failed),
+            // Each retry starts the wait again.
+            (b's', Some(call)) => node.slow = Some((call, 100)),
+            _ => {
+                node.served |= 1 << operation;
+                if let Some(call) = call {
+                    cx.answer(call, Answer::Nothing);
                 }
             }
         }
-        match node.slow.take() {
-            Some((call, 0)) => cx.answer(call, Answer::Nothing),
-            Some((call, rounds)) => {
-                node.slow = Some((call, rounds - 1));
-                cx.enable_local(0);
-            }
-            None => {}
+    }
+    match node.slow.take() {
+        Some((call, 0)) => cx.answer(call, Answer::Nothing),
+        Some((call, rounds)) => {
+            node.slow = Some((call, rounds - 1));
+            cx.enable_local(0);
         }
-    }
-
-    fn view(&self, node: &Node, out: &mut Node) {
-        out.clone_from(node);
-    }
-
-    fn kind(&self, (): &()) -> u8 {
-        0
+        None => {}
     }
 }
 
 /// The duty for `get`, and the number of quiet rounds.
 struct Promise(Duty, u32);
-
-impl Checker<Service> for Promise {
-    fn reset(&mut self, _: &Seen<'_, Service>, _: &mut Report) {}
-
-    fn after(&mut self, _: &Seen<'_, Service>, _: &mut Report) {}
-
-    fn recovers(&self) -> Option<&dyn Recovers<Service>> {
-        Some(self)
-    }
-}
 
 impl Recovers<Service> for Promise {
     fn policy(&self) -> Recovery {
@@ -99,7 +64,7 @@ impl Recovers<Service> for Promise {
     }
 
     fn progressed(&self, now: &Recovering<'_, Service>) -> bool {
-        now.core_views().any(|node| node.served != 0)
+        now.core_views().any(|node| node.0.served != 0)
     }
 
     fn waits_for(&self, _: &Recovering<'_, Service>, _: NodeId) -> String {
@@ -107,34 +72,24 @@ impl Recovers<Service> for Promise {
     }
 
     fn duty(&self, now: &Recovering<'_, Service>, operation: u8, node: NodeId) -> Duty {
-        if now.views[usize::from(node)].has_erred {
+        if now.views[usize::from(node)].0.has_erred {
             return Duty::Erred;
         }
         if operation == GET { self.0 } else { Duty::Usual }
     }
 
     fn owes(&self, now: &Recovering<'_, Service>, _: u8, argument: u32) -> bool {
-        argument == 1 && now.core_views().all(|node| node.served >> MOVE == 0)
+        argument == 1 && now.core_views().all(|node| node.0.served >> MOVE == 0)
     }
 }
 
-#[expect(clippy::unwrap_used, reason = "a helper of tests")]
 fn recover(table: Table, duty: Duty, quiet_rounds: u32) -> Replay {
-    let service = target("service", move |_| {
-        let operations = ["put", "get", "move"].map(|name| Operation::new(name, Argument::Below(2))).to_vec();
-        let usual = Vocabulary {
-            nodes: 3,
-            clients: 2,
-            timers: vec!["tick"],
-            locals: vec!["work"],
-            ..Vocabulary::default()
-        };
-        Ok((
-            Service(Vocabulary { operations, operators: 1 << MOVE, ..usual }, table),
-            Promise(duty, quiet_rounds),
-        ))
-    });
-    replayed(&mut *service.open(&service.setup(&[], "", &[]).unwrap()).unwrap(), &[ALL])
+    let operations = ["put", "get", "move"].map(|name| Operation::new(name, Argument::Below(2))).to_vec();
+    let names = names(3, &[], &["tick"], &[]);
+    let names = Vocabulary { operations, operators: 1 << MOVE, clients: 2, locals: vec!["work"], ..names };
+    let service = Toy::new(names, move |node, input, cx| handle(table, node, input, cx)).ticking();
+    let promise = Liveness(Some(Promise(duty, quiet_rounds)));
+    replayed(&mut World::new(service, promise, Contract::default()), &[ALL])
 }
 
 #[test]

@@ -1,11 +1,8 @@
 //! Small storage designs, right and wrong ones, as systems of one node: each stores the values it is asked to
 //! and acknowledges them.
 
-use misrule_world::{
-    Argument, BootError, Context, DiskError, DiskFile, DiskHandle, Fields, Input, Operation, System,
-    Vocabulary,
-};
-use std::fmt::Display;
+use crate::toy::{Toy, names};
+use misrule_world::{Context, DiskError, DiskFile, DiskHandle, Input};
 
 /// Bytes of a value as it is stored: it spans blocks of 64 bytes and ends in the middle of one.
 const RECORD: usize = 150;
@@ -80,43 +77,38 @@ fn decode(bytes: &[u8; RECORD]) -> Option<u32> {
 }
 
 /// A running node.
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Node {
-    recovered: Vec<Option<u32>>,
+    /// What its start recovered; `None` in the place of a damaged value.
+    pub(crate) recovered: Vec<Option<u32>>,
     /// Where the next record of a log goes, or how many entries the index has.
     end: u64,
     files: Vec<DiskFile>,
     stopped: bool,
 }
 
-/// What the last start recovered; nothing in the place of a value that is not one.
-#[derive(Clone, Default)]
-pub(crate) struct View {
-    pub(crate) recovered: Vec<Option<u32>>,
-}
+pub(crate) type Store = Toy<Node, u32>;
 
-impl Fields for View {
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("recovered", &format_args!("{:?}", self.recovered));
-    }
-}
-
-/// A design as a system.
-pub(crate) struct Store {
-    pub(crate) design: Design,
-    vocabulary: Vocabulary,
-}
-
-impl Store {
-    pub(crate) fn new(design: Design) -> Self {
-        let put = Operation { name: "put", argument: Argument::Fresh, weight: 1 };
-        let vocabulary =
-            Vocabulary { nodes: 1, kinds: vec!["Ack"], operations: vec![put], ..Vocabulary::default() };
-        Self { design, vocabulary }
+impl Design {
+    /// The design as a system. Its message acknowledges a value.
+    pub(crate) fn store(self) -> Store {
+        let handle = move |node: &mut Node, input, cx: &mut Context<u32>| {
+            let (false, Input::Request { argument, .. }) = (node.stopped, input) else { return };
+            match self.put(node, argument, cx.disk()) {
+                Ok(()) => cx.send(0, argument),
+                Err(_) => node.stopped = true,
+            }
+        };
+        Toy::new(names(1, &["Ack"], &[], &["put"]), handle).booting(move |cx| {
+            let mut node = Node::default();
+            node.stopped = self.recover(&mut node, cx.disk()).is_err();
+            Ok(node)
+        })
     }
 
-    fn recover(&self, node: &mut Node, disk: DiskHandle) -> Result<(), DiskError> {
+    fn recover(self, node: &mut Node, disk: DiskHandle) -> Result<(), DiskError> {
         let mut record = [0; RECORD];
-        match self.design {
+        match self {
             Design::Rename | Design::RenameDirSync => {
                 if let Ok(file) = disk.open("state") {
                     let whole = file.read_at(0, &mut record)? == RECORD;
@@ -159,17 +151,17 @@ impl Store {
         disk.sync_dir()
     }
 
-    fn put(&self, node: &mut Node, value: u32, disk: DiskHandle) -> Result<(), DiskError> {
+    fn put(self, node: &mut Node, value: u32, disk: DiskHandle) -> Result<(), DiskError> {
         let mut record = [0; RECORD];
         encode(value, &mut record);
-        match self.design {
+        match self {
             Design::Rename | Design::RenameDirSync => {
                 let file = disk.open_or_create("new")?;
                 file.set_len(0)?;
                 file.write_at(0, &record)?;
                 file.sync_all()?;
                 disk.rename("new", "state")?;
-                if self.design == Design::RenameDirSync {
+                if self == Design::RenameDirSync {
                     disk.sync_dir()?;
                 }
             }
@@ -195,54 +187,16 @@ impl Store {
         Ok(())
     }
 
-    fn sync(&self, file: DiskFile) -> Result<(), DiskError> {
+    fn sync(self, file: DiskFile) -> Result<(), DiskError> {
         match file.sync_data() {
-            Err(DiskError::Other) if self.design == Design::RetrySync => self.sync(file),
+            Err(DiskError::Other) if self == Design::RetrySync => self.sync(file),
             other => other,
         }
     }
-}
 
-impl System for Store {
-    type Node = Node;
-    /// The acknowledgement of a value.
-    type Message = u32;
-    type View = View;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-
-    fn boot(&self, cx: &mut Context<u32>) -> Result<Node, BootError> {
-        let mut node = Node { recovered: Vec::new(), end: 0, files: Vec::new(), stopped: false };
-        node.stopped = self.recover(&mut node, cx.disk()).is_err();
-        Ok(node)
-    }
-
-    fn handle(&self, node: &mut Node, input: Input<u32>, cx: &mut Context<u32>) {
-        let Input::Request { argument, .. } = input else { return };
-        if node.stopped {
-            return;
-        }
-        match self.put(node, argument, cx.disk()) {
-            Ok(()) => cx.send(0, argument),
-            Err(_) => node.stopped = true,
-        }
-    }
-
-    fn view(&self, node: &Node, out: &mut View) {
-        out.recovered.clone_from(&node.recovered);
-    }
-
-    fn kind(&self, _message: &u32) -> u8 {
-        0
-    }
-}
-
-impl Store {
     /// What is wrong with what a start recovered, given what was asked for and what was acknowledged.
     pub(crate) fn wrong(
-        &self,
+        self,
         recovered: &[Option<u32>],
         asked: u32,
         acknowledged: &[u32],
@@ -252,7 +206,7 @@ impl Store {
         if values.iter().any(|value| *value == 0 || *value > asked) {
             return Some("a value was never asked for");
         }
-        let there = if self.design.is_snapshot() {
+        let there = if self.is_snapshot() {
             acknowledged.last() <= values.last()
         } else {
             acknowledged.iter().all(|value| values.contains(value))

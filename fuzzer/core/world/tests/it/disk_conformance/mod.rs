@@ -12,6 +12,7 @@
 
 mod designs;
 
+use crate::toy::request;
 use designs::{Design, Store};
 use misrule_world::{
     Checker, Choice, Contract, DiskOutcome, DiskPreset, Keep, Report, Rng, Run, Seen, Violation, Watch, World,
@@ -21,15 +22,16 @@ use std::fmt::Write as _;
 const EXECUTIONS: u32 = 2_000;
 
 /// Compares what starts recover with what was acknowledged.
-#[derive(Default)]
 struct Durability {
+    design: Design,
     asked: u32,
     acknowledged: Vec<u32>,
 }
 
 impl Checker<Store> for Durability {
     fn reset(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {
-        *self = Self::default();
+        self.asked = 0;
+        self.acknowledged.clear();
     }
 
     fn after(&mut self, seen: &Seen<'_, Store>, report: &mut Report) {
@@ -37,8 +39,8 @@ impl Checker<Store> for Durability {
         match seen.choice {
             Choice::Request { argument, .. } => self.asked = argument,
             Choice::Restart { .. } if seen.up == 1 => {
-                let recovered = &seen.views[0].recovered;
-                if let Some(wrong) = seen.system.wrong(recovered, self.asked, &self.acknowledged) {
+                let recovered = &seen.views[0].0.recovered;
+                if let Some(wrong) = self.design.wrong(recovered, self.asked, &self.acknowledged) {
                     report.violation = Some(Violation::new("durability", "values-survive", wrong));
                 }
             }
@@ -73,14 +75,7 @@ fn pick(run: &World<Store, Durability>, outcomes: &[DiskOutcome], left: u32, rng
     }
     match rng.below(10) {
         _ if left == 0 => {}
-        0..5 => {
-            return Choice::Request {
-                node: 0,
-                operation: 0,
-                argument: enabled.fresh,
-                client: misrule_world::NO_CLIENT,
-            };
-        }
+        0..5 => return request(0, 0, enabled.fresh),
         5 | 6 => return crash_point(rng),
         7 | 8 if !outcomes.is_empty() => {
             let outcome = outcomes[rng.below(outcomes.len() as u32) as usize];
@@ -103,7 +98,8 @@ fn violations(design: Design, contract: &str, executions: u32) -> u32 {
         .map(|(outcome, _)| *outcome)
         .filter(|outcome| contract.disk.allows(*outcome))
         .collect();
-    let mut run = World::new(Store::new(design), Durability::default(), contract);
+    let checker = Durability { design, asked: 0, acknowledged: Vec::new() };
+    let mut run = World::new(design.store(), checker, contract);
     let mut report = Report::default();
     let mut rng = Rng::new(4);
     let mut failed = 0;
