@@ -1,41 +1,83 @@
 //! A target with one setting of each sort. Nodes collect sizes, and pass each full batch to the next node.
 //! That one panics at its next tick if the batch has two large sizes.
 
-use crate::toy::Toy;
 use misrule_world::{
-    Argument, Context, DrawName, Input, Operation, Setting, Settings, Target, Vocabulary, target,
+    Argument, BootError, Checker, Context, DrawName, Fields, Input, Operation, Report, Seen, Setting,
+    Settings, System, Target, Vocabulary, target,
 };
+use std::fmt::Display;
 
 pub(super) const LARGE: u32 = 37;
 
-#[derive(Clone, Debug, Default)]
+struct Relay {
+    vocabulary: Vocabulary,
+    settings: Settings,
+}
+
+#[derive(Clone, Default)]
 struct Node {
     batch: Vec<u32>,
     is_doomed: bool,
     has_restarted: bool,
 }
 
-type Batch = (Vec<u32>, u64);
-
-fn handle(settings: &Settings, node: &mut Node, input: Input<Batch>, cx: &mut Context<Batch>) {
-    // With noise, each step draws, and does something only once in 16 times.
-    let is_lucky = !settings.is_on("noise") || cx.draw(0) == 0;
-    cx.set_timer(0);
-    match input {
-        Input::Request { operation: 0, argument, .. } if is_lucky => {
-            node.batch.push(argument);
-            if node.batch.len() as u64 >= settings.integer("batch") + settings.integer("spare") {
-                let message = (std::mem::take(&mut node.batch), settings.integer("padding"));
-                cx.send((cx.me() + 1) % cx.nodes(), message);
-            }
-        }
-        Input::Message { message: (batch, _), .. } => {
-            let is_guarded = settings.is_on("guard") && cx.nodes() > 2 && !node.has_restarted;
-            node.is_doomed |= !is_guarded && batch.iter().filter(|size| **size >= LARGE).count() >= 2;
-        }
-        Input::Timer(_) if is_lucky => assert!(!node.is_doomed, "too large"),
-        _ => {}
+impl Fields for Node {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        visit("doomed", &self.is_doomed);
     }
+}
+
+impl System for Relay {
+    type Node = Node;
+    type Message = (Vec<u32>, u64);
+    type View = Node;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, cx: &mut Context<Self::Message>) -> Result<Node, BootError> {
+        cx.set_timer(0);
+        Ok(Node { has_restarted: cx.restarts(), ..Node::default() })
+    }
+
+    fn handle(&self, node: &mut Node, input: Input<Self::Message>, cx: &mut Context<Self::Message>) {
+        // With noise, each step draws, and does something only once in 16 times.
+        let is_lucky = !self.settings.is_on("noise") || cx.draw(0) == 0;
+        cx.set_timer(0);
+        match input {
+            Input::Request { operation: 0, argument, .. } if is_lucky => {
+                node.batch.push(argument);
+                if node.batch.len() as u64 >= self.settings.integer("batch") + self.settings.integer("spare")
+                {
+                    let message = (std::mem::take(&mut node.batch), self.settings.integer("padding"));
+                    cx.send((cx.me() + 1) % cx.nodes(), message);
+                }
+            }
+            Input::Message { message: (batch, _), .. } => {
+                let is_guarded = self.settings.is_on("guard") && cx.nodes() > 2 && !node.has_restarted;
+                node.is_doomed |= !is_guarded && batch.iter().filter(|size| **size >= LARGE).count() >= 2;
+            }
+            Input::Timer(_) if is_lucky => assert!(!node.is_doomed, "too large"),
+            _ => {}
+        }
+    }
+
+    fn view(&self, node: &Node, out: &mut Node) {
+        out.is_doomed = node.is_doomed;
+    }
+
+    fn kind(&self, _message: &Self::Message) -> u8 {
+        0
+    }
+}
+
+struct Content;
+
+impl Checker<Relay> for Content {
+    fn reset(&mut self, _seen: &Seen<'_, Relay>, _report: &mut Report) {}
+
+    fn after(&mut self, _seen: &Seen<'_, Relay>, _report: &mut Report) {}
 }
 
 pub(super) fn relay() -> Target {
@@ -53,12 +95,7 @@ pub(super) fn relay() -> Target {
             draws: Vec::from_iter(settings.is_on("noise").then_some(DrawName { name: "noise", below: 16 })),
             ..Vocabulary::default()
         };
-        let relay = Toy::new(vocabulary, move |node, input, cx| handle(&settings, node, input, cx));
-        let relay = relay.booting(|cx| {
-            cx.set_timer(0);
-            Ok(Node { has_restarted: cx.restarts(), ..Node::default() })
-        });
-        Ok((relay, ()))
+        Ok((Relay { vocabulary, settings }, Content))
     })
     .setting(Setting::integer("nodes", 1, 8, 3, "nodes in the ring"))
     .setting(Setting::integer("clients", 0, 16, 0, "clients; nobody answers them"))
