@@ -62,6 +62,7 @@
 //! ```
 
 mod any_model;
+mod copy;
 mod error;
 mod fields_macro;
 #[cfg(test)]
@@ -75,6 +76,7 @@ mod model_lens;
 mod node_names;
 mod node_set;
 mod pick;
+mod planted_bugs;
 pub mod predicates;
 pub mod presets;
 pub mod raft;
@@ -92,7 +94,7 @@ pub use graph::{Bound, Checked, Exploration, Limits, StateGraph, Verdict, explor
 pub use key::{FacetId, Key, KeyWriter, StableHasher, relation, stable_hash};
 pub use lens::{Lens, LensSet, ProjectionLenses};
 pub use log::Log;
-pub use model::{Kind, Model, Predicates, Property, Refusal, Step};
+pub use model::{Kind, Model, Predicates, Property, Refusal, Step, first_state};
 pub use model_lens::{ModelLens, at_model, has_model_lens, model_lens_name};
 pub use node_names::{AsNodes, HoldsNodes};
 pub use node_set::{NodeSet, NodeSetIter};

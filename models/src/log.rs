@@ -10,6 +10,7 @@ pub struct Log<E = u32> {
     entries: Vec<E>,
     hashes: Vec<u64>,
 }
+crate::clone_in_place!(Log<E> { entries, hashes });
 
 impl<E> Default for Log<E> {
     fn default() -> Self {
@@ -129,16 +130,6 @@ impl<E: Copy + Eq + Into<u64>> Log<E> {
         } else {
             LogRelation::DecidedConflict
         }
-    }
-}
-
-impl<E: Copy> Clone for Log<E> {
-    fn clone(&self) -> Self {
-        Self { entries: self.entries.clone(), hashes: self.hashes.clone() }
-    }
-    fn clone_from(&mut self, source: &Self) {
-        self.entries.clone_from(&source.entries);
-        self.hashes.clone_from(&source.hashes);
     }
 }
 

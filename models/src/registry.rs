@@ -9,12 +9,42 @@ use crate::{AnyModel, Bound, Checked, Exploration, Limits, Model, ModelError, Pa
 /// The models of this crate, in the order of `model list`.
 pub fn models() -> Vec<Box<dyn Entry>> {
     vec![
-        two_phase_commit(),
-        two_phase_commit_faults(),
-        sequence_paxos(),
-        sequence_paxos_crate(),
-        raft(),
-        raft_lagging(),
+        Registered::entry(
+            "two-phase-commit",
+            "Gray and Lamport's two-phase commit, as published",
+            RESOURCE_MANAGERS,
+            |size| TwoPhaseCommit::new(size, Switches::default()),
+        ),
+        Registered::entry(
+            "two-phase-commit-faults",
+            "two-phase commit whose nodes crash and restart and whose coordinator gives up waiting",
+            RESOURCE_MANAGERS,
+            |size| TwoPhaseCommit::new(size, Switches { crash: true, timeout: true }),
+        ),
+        Registered::entry(
+            "sequence-paxos",
+            "Ng, Haridi and Carbone's Sequence Paxos, as published, over links that keep order",
+            NODES,
+            |nodes| sequence_paxos(nodes, Rules::paper()),
+        ),
+        Registered::entry(
+            "sequence-paxos-crate",
+            "Sequence Paxos with the further rules of the crate omnipaxos 0.2.4",
+            Sizes { max: 2, ..NODES },
+            |nodes| sequence_paxos(nodes, Rules::crate_0_2()),
+        ),
+        Registered::entry(
+            "raft",
+            "Ongaro and Ousterhout's Raft, as published, whose disks keep up with memory",
+            NODES,
+            |nodes| Raft::new(nodes, raft::Rules::paper(), raft_bounds(nodes, 2)?),
+        ),
+        Registered::entry(
+            "raft-lagging",
+            "Raft whose disks lag behind memory, so that a crash may lose unacknowledged writes",
+            NODES,
+            |nodes| Raft::new(nodes, raft::Rules::lagging(), raft_bounds(nodes, 1)?),
+        ),
     ]
 }
 
@@ -156,76 +186,17 @@ impl<M: Model> Entry for Registered<M> {
 const RESOURCE_MANAGERS: Sizes =
     Sizes { meaning: "resource managers", min: 1, max: RESOURCE_MANAGERS_MAX, default: 3 };
 
-fn two_phase_commit() -> Box<dyn Entry> {
-    Registered::entry(
-        "two-phase-commit",
-        "Gray and Lamport's two-phase commit, as published",
-        RESOURCE_MANAGERS,
-        |size| TwoPhaseCommit::new(size, Switches::default()),
-    )
-}
-
-fn two_phase_commit_faults() -> Box<dyn Entry> {
-    Registered::entry(
-        "two-phase-commit-faults",
-        "two-phase commit whose nodes crash and restart and whose coordinator gives up waiting",
-        RESOURCE_MANAGERS,
-        |size| TwoPhaseCommit::new(size, Switches { crash: true, timeout: true }),
-    )
-}
-
 const NODES: Sizes = Sizes { meaning: "nodes", min: 2, max: 3, default: 2 };
 
-/// Bounds that keep an exploration to seconds. Two nodes cover recovery from a fault, but no conflicting
+/// The bounds keep an exploration to seconds. Two nodes cover recovery from a fault, but no conflicting
 /// logs. Three nodes cover conflicting logs, but no fault.
-fn sequence_paxos_bounds(nodes: u8) -> Option<Bounds> {
-    match nodes {
-        2 => Some(Bounds { ballot_max: 1, entries_max: 2, faults_max: 1 }),
-        3 => Some(Bounds { ballot_max: 1, entries_max: 1, faults_max: 0 }),
-        _ => None,
-    }
-}
-
-fn sequence_paxos() -> Box<dyn Entry> {
-    Registered::entry(
-        "sequence-paxos",
-        "Ng, Haridi and Carbone's Sequence Paxos, as published, over links that keep order",
-        NODES,
-        |nodes| {
-            let bounds = sequence_paxos_bounds(nodes)?;
-            Some(SequencePaxos::bounded(nodes, Rules::paper(), Network::Fifo, bounds))
-        },
-    )
-}
-
-fn sequence_paxos_crate() -> Box<dyn Entry> {
-    Registered::entry(
-        "sequence-paxos-crate",
-        "Sequence Paxos with the further rules of the crate omnipaxos 0.2.4",
-        Sizes { max: 2, ..NODES },
-        |nodes| {
-            let bounds = sequence_paxos_bounds(nodes)?;
-            Some(SequencePaxos::bounded(nodes, Rules::crate_0_2(), Network::Fifo, bounds))
-        },
-    )
-}
-
-fn raft() -> Box<dyn Entry> {
-    Registered::entry(
-        "raft",
-        "Ongaro and Ousterhout's Raft, as published, whose disks keep up with memory",
-        NODES,
-        |nodes| Raft::new(nodes, raft::Rules::paper(), raft_bounds(nodes, 2)?),
-    )
-}
-
-fn raft_lagging() -> Box<dyn Entry> {
-    Registered::entry(
-        "raft-lagging",
-        "Raft whose disks lag behind memory, so that a crash may lose unacknowledged writes",
-        NODES,
-        |nodes| Raft::new(nodes, raft::Rules::lagging(), raft_bounds(nodes, 1)?),
-    )
+fn sequence_paxos(nodes: u8, rules: Rules) -> Option<SequencePaxos> {
+    let bounds = match nodes {
+        2 => Bounds { ballot_max: 1, entries_max: 2, faults_max: 1 },
+        3 => Bounds { ballot_max: 1, entries_max: 1, faults_max: 0 },
+        _ => return None,
+    };
+    Some(SequencePaxos::bounded(nodes, rules, Network::Fifo, bounds))
 }
 
 /// Any message may be duplicated, which makes the state space large. So only two nodes are explored with a
@@ -244,13 +215,8 @@ mod tests {
     use super::*;
     use crate::{Kind, Verdict};
 
-    /// What the bounds of the default size leave out, by model.
-    const NOT_SEEN: [(&str, &str); 4] = [
-        ("sequence-paxos", "conflicting-suffix-truncated"),
-        ("sequence-paxos-crate", "conflicting-suffix-truncated"),
-        ("raft", "conflicting-suffix-truncated"),
-        ("raft-lagging", "conflicting-suffix-truncated"),
-    ];
+    /// What the bounds of the default size leave out, in the models of logs.
+    const NOT_SEEN: &str = "conflicting-suffix-truncated";
 
     #[test]
     #[ignore = "slow"]
@@ -263,7 +229,7 @@ mod tests {
             for property in &report.found.properties {
                 let good = match property.kind {
                     Kind::Always => Verdict::Holds,
-                    Kind::Sometimes if NOT_SEEN.contains(&(name, property.name)) => Verdict::NotSeen,
+                    Kind::Sometimes if property.name == NOT_SEEN => Verdict::NotSeen,
                     Kind::Sometimes => Verdict::Seen,
                 };
                 assert_eq!(property.verdict, good, "{name}: {}", property.name);

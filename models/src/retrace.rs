@@ -54,33 +54,25 @@ fn successors<M: Model>(model: &M, layer: &[Reached<M::State>], shown: &str) -> 
 
 #[cfg(test)]
 mod tests {
-    use crate::{AnyModel, Fields, Kind, Limits, Model, Property, Step};
+    use crate::fixtures::Number;
+    use crate::{AnyModel, Kind, Limits, Model, Property, Step};
 
     /// Starts at 0 or 10, and each throw adds 1 or 2.
     struct Dice;
 
-    #[derive(Clone, PartialEq, Eq, Hash)]
-    struct Sum(u8);
-
-    impl Fields for Sum {
-        fn fields(&self, visit: &mut dyn FnMut(&str, &dyn std::fmt::Display)) {
-            visit("sum", &self.0);
-        }
-    }
-
     impl Model for Dice {
-        type State = Sum;
+        type State = Number;
         type Action = ();
 
-        fn initial(&self, out: &mut Vec<Sum>) {
-            out.extend([Sum(0), Sum(10)]);
+        fn initial(&self, out: &mut Vec<Number>) {
+            out.extend([Number(0), Number(10)]);
         }
 
-        fn step(&self, state: &mut Sum, (): &()) -> Step<Sum> {
-            Step::Branches(vec![Sum(state.0 + 1), Sum(state.0 + 2)])
+        fn step(&self, state: &mut Number, (): &()) -> Step<Number> {
+            Step::Branches(vec![Number(state.0 + 1), Number(state.0 + 2)])
         }
 
-        fn enabled(&self, state: &Sum, out: &mut Vec<()>) {
+        fn enabled(&self, state: &Number, out: &mut Vec<()>) {
             out.extend((state.0 < 20).then_some(()));
         }
 

@@ -18,7 +18,7 @@ use misrule_models::two_phase_commit::{
     self, Action as One, Coordinator, Instances, ResourceManager, State as Instance, Switches, TwoPhaseCommit,
 };
 use misrule_models::{
-    Fields, Key, Kind, Lens, Model, ModelLens, NodeId, Predicates, Property, Refusal, Step,
+    Fields, Key, Lens, Model, ModelLens, NodeId, Predicates, Property, Refusal, Step, first_state,
 };
 use std::fmt::{Debug, Display, Formatter};
 
@@ -76,9 +76,7 @@ impl Transactions {
     /// A model of `managers` that take part in `count` transactions at once; `None` for sizes out of range.
     pub fn new(managers: NodeId, count: u8) -> Option<Self> {
         let one = TwoPhaseCommit::new(managers, Switches { crash: true, timeout: true })?;
-        let mut initial = Vec::new();
-        one.initial(&mut initial);
-        let initial = initial.pop()?;
+        let initial = first_state(&one);
         (usize::from(count) <= LANES_MAX).then_some(Self { one, initial, count })
     }
 
@@ -260,24 +258,14 @@ fn some(model: &Transactions, state: &State, position: usize) -> bool {
 
 /// The properties of one transaction, in their order, and then `lane-used-again`.
 static PROPERTIES: [Property<Transactions>; 6] = [
-    Property { name: "consistent", kind: Kind::Always, holds: |model, state| every(model, state, 0) },
-    Property {
-        name: "commit-needs-all-prepared",
-        kind: Kind::Always,
-        holds: |model, state| every(model, state, 1),
-    },
-    Property { name: "commits", kind: Kind::Sometimes, holds: |model, state| some(model, state, 2) },
-    Property { name: "aborts", kind: Kind::Sometimes, holds: |model, state| some(model, state, 3) },
-    Property {
-        name: "recovers-in-doubt",
-        kind: Kind::Sometimes,
-        holds: |model, state| some(model, state, 4),
-    },
-    Property {
-        name: "lane-used-again",
-        kind: Kind::Sometimes,
-        holds: |_, state| state.lanes().iter().any(|lane| lane.round > 1),
-    },
+    Property::always("consistent", |model, state| every(model, state, 0)),
+    Property::always("commit-needs-all-prepared", |model, state| every(model, state, 1)),
+    Property::sometimes("commits", |model, state| some(model, state, 2)),
+    Property::sometimes("aborts", |model, state| some(model, state, 3)),
+    Property::sometimes("recovers-in-doubt", |model, state| some(model, state, 4)),
+    Property::sometimes("lane-used-again", |_, state: &State| {
+        state.lanes().iter().any(|lane| lane.round > 1)
+    }),
 ];
 
 impl Fields for State {
@@ -305,15 +293,14 @@ impl<L: Lens<two_phase_commit::State>> Lens<State> for EachInstance<L> {
 mod tests {
     use super::{Action, Transactions};
     use misrule_models::two_phase_commit::Action as One;
-    use misrule_models::{Kind, Model, Property, Refusal, Step};
+    use misrule_models::{Kind, Model, Property, Refusal, Step, first_state};
 
     fn taken(model: Transactions, actions: &[Action]) -> super::State {
-        let mut states = Vec::new();
-        model.initial(&mut states);
+        let mut state = first_state(&model);
         for action in actions {
-            assert_eq!(model.step(&mut states[0], action), Step::Taken, "{action:?}");
+            assert_eq!(model.step(&mut state, action), Step::Taken, "{action:?}");
         }
-        states[0]
+        state
     }
 
     #[test]

@@ -79,6 +79,16 @@ pub trait Model: 'static {
     }
 }
 
+/// The model's first initial state.
+///
+/// # Panics
+/// When the model has no initial state: an error of the model.
+pub fn first_state<M: Model>(model: &M) -> M::State {
+    let mut states = Vec::new();
+    model.initial(&mut states);
+    states.into_iter().next().expect("a model has at least one initial state")
+}
+
 /// The result of applying an action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step<S> {
@@ -103,6 +113,19 @@ pub struct Property<M: Model> {
     pub kind: Kind,
     /// The predicate.
     pub holds: fn(&M, &M::State) -> bool,
+}
+
+/// A closure that reads the state needs the model named, as in `Property::<Raft>::always`.
+impl<M: Model> Property<M> {
+    /// An invariant.
+    pub const fn always(name: &'static str, holds: fn(&M, &M::State) -> bool) -> Self {
+        Self { name, kind: Kind::Always, holds }
+    }
+
+    /// A reachability goal.
+    pub const fn sometimes(name: &'static str, holds: fn(&M, &M::State) -> bool) -> Self {
+        Self { name, kind: Kind::Sometimes, holds }
+    }
 }
 
 /// Whether a property is an invariant or a reachability goal.

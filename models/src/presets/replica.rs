@@ -106,6 +106,7 @@ mod tests {
             assert_eq!(joint.is_quorum(set), expected, "{set:b}");
         }
         assert!(Members::first(3).is_quorum(0b101) && !Members::first(5).is_quorum(0b101));
+        assert!(Members::default().is_quorum(0));
         assert_eq!(Members::first(64).voters, u64::MAX);
     }
 }

@@ -78,9 +78,8 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::owned_term;
-    use crate::raft::tests::{model, sound};
-    use crate::raft::{Action, Envelope, Message, Raft, Role, Rules, State};
-    use crate::{Model, Step};
+    use crate::raft::tests::{Script, model, sound};
+    use crate::raft::{Action, Envelope, Message, Role, Rules};
 
     #[test]
     #[ignore = "slow"]
@@ -88,35 +87,21 @@ mod tests {
         let (paper, crate_0_9) = (Rules::paper(), Rules { batch: 1, ..Rules::openraft_0_9() });
         let one = (owned_term(1, Some(1)), 0, 0);
         let crash = (owned_term(1, Some(0)), 0, 1);
-        let mut counts = Vec::new();
-        for (name, rules, bounds) in [
-            ("owned terms", Rules { owned_terms: true, ..paper }, one),
-            ("refusals that cut", Rules { cuts_refused: true, ..paper }, (2, 1, 0)),
-            ("leads again", Rules { leads_again: true, ..paper }, (1, 1, 1)),
-            ("commit unsynced", Rules { commit_kept: true, commit_unsynced: true, ..paper }, (1, 1, 1)),
-            ("openraft", crate_0_9, one),
-            ("openraft with a crash", crate_0_9, crash),
+        for (name, rules, bounds, states) in [
+            ("owned terms", Rules { owned_terms: true, ..paper }, one, 26),
+            ("refusals that cut", Rules { cuts_refused: true, ..paper }, (2, 1, 0), 6_465),
+            ("leads again", Rules { leads_again: true, ..paper }, (1, 1, 1), 1_150),
+            ("commit unsynced", Rules { commit_kept: true, commit_unsynced: true, ..paper }, (1, 1, 1), 862),
+            ("openraft", crate_0_9, one, 7_922),
+            ("openraft with a crash", crate_0_9, crash, 5_576),
         ] {
-            counts.push((name, sound(name, &model(2, rules, bounds)).states));
+            assert_eq!(sound(name, &model(2, rules, bounds)).states, states, "{name}");
         }
-        assert_eq!(counts, COUNTS);
     }
 
-    /// States of two nodes.
-    const COUNTS: [(&str, u64); 6] = [
-        ("owned terms", 26),
-        ("refusals that cut", 6_465),
-        ("leads again", 1_150),
-        ("commit unsynced", 862),
-        ("openraft", 7_922),
-        ("openraft with a crash", 5_576),
-    ];
-
     /// Two of three nodes elect the first one, as an implementation does it.
-    fn elected(model: &Raft) -> State {
-        let mut states = Vec::new();
-        model.initial(&mut states);
-        let mut state = states.remove(0);
+    fn elected(rules: Rules) -> Script {
+        let mut script = Script::open(rules);
         let term = owned_term(1, Some(0));
         let vote = Message::Vote { term, last: (0, 0) };
         let granted = Message::VoteReply { term, granted: true };
@@ -128,41 +113,35 @@ mod tests {
             Action::Deliver(Envelope { from: 1, to: 0, message: granted }),
             Action::BecomeLeader { node: 0 },
         ] {
-            assert_eq!(model.step(&mut state, &action), Step::Taken, "{action:?}");
+            script.take(&action);
         }
-        state
+        script
     }
 
     #[test]
     fn who_led_leads_again_if_its_disk_says_so() {
-        let model = Raft::open(3, Rules::openraft_0_9()).unwrap();
         for is_kept in [true, false] {
-            let mut state = elected(&model);
+            let mut script = elected(Rules::openraft_0_9());
             if is_kept {
-                assert_eq!(model.step(&mut state, &Action::Persist { node: 0 }), Step::Taken);
+                script.take(&Action::Persist { node: 0 });
             }
-            let starts = [Action::Crash { node: 0 }, Action::Restart { node: 0, commit: 0 }];
-            for action in &starts {
-                assert_eq!(model.step(&mut state, action), Step::Taken);
-            }
-            let leads = model.step(&mut state, &Action::BecomeLeader { node: 0 });
-            assert_eq!(leads == Step::Taken, is_kept);
+            script.take(&Action::Crash { node: 0 });
+            script.take(&Action::Restart { node: 0, commit: 0 });
+            assert_eq!(script.takes(&Action::BecomeLeader { node: 0 }), is_kept);
             // Its empty entry is there already.
             let expected = if is_kept { (Role::Leader, 1) } else { (Role::Follower, 0) };
-            assert_eq!((state.node(0).role, state.node(0).length()), expected);
+            assert_eq!((script.1.node(0).role, script.1.node(0).length()), expected);
         }
     }
 
     #[test]
     fn a_refusal_cuts_off_what_conflicts() {
         for cuts_refused in [true, false] {
-            let model = Raft::open(3, Rules { cuts_refused, ..Rules::openraft_0_9() }).unwrap();
-            let mut state = elected(&model);
+            let mut script = elected(Rules { cuts_refused, ..Rules::openraft_0_9() });
             let term = owned_term(2, Some(1));
             let message = Message::Append { term, previous: (1, term), entries: Vec::new(), commit: 0 };
-            let append = Action::Deliver(Envelope { from: 1, to: 0, message });
-            assert_eq!(model.step(&mut state, &append), Step::Taken);
-            assert_eq!(state.node(0).length(), u32::from(!cuts_refused));
+            script.take(&Action::Deliver(Envelope { from: 1, to: 0, message }));
+            assert_eq!(script.1.node(0).length(), u32::from(!cuts_refused));
         }
     }
 }

@@ -4,38 +4,32 @@
 use super::Raft;
 use super::configuration::Configuration;
 use super::state::{NodeState, Role, State};
-use crate::{Kind, Property};
 
-const PROPERTIES: &[Property<Raft>] = &[
-    Property { name: "configuration-changed", kind: Kind::Sometimes, holds: configuration_changed },
-    Property { name: "election-safety", kind: Kind::Always, holds: election_safety },
-    Property { name: "leader-append-only", kind: Kind::Always, holds: leader_append_only },
-    Property { name: "log-matching", kind: Kind::Always, holds: log_matching },
-    Property { name: "leader-completeness", kind: Kind::Always, holds: leader_completeness },
-    Property { name: "state-machine-safety", kind: Kind::Always, holds: state_machine_safety },
-    Property { name: "commit-needs-durable-quorum", kind: Kind::Always, holds: commit_is_durable },
-    Property { name: "vote-and-term-stay", kind: Kind::Always, holds: vote_and_term_stay },
-    Property { name: "leader-elected", kind: Kind::Sometimes, holds: leader_elected },
-    Property { name: "entry-committed", kind: Kind::Sometimes, holds: entry_committed },
-    Property { name: "conflicting-suffix-truncated", kind: Kind::Sometimes, holds: suffix_truncated },
-    Property { name: "recovered", kind: Kind::Sometimes, holds: recovered },
-    Property { name: "reads-never-stale", kind: Kind::Always, holds: reads_never_stale },
-    Property { name: "read-confirmed", kind: Kind::Sometimes, holds: read_confirmed },
+type Property = crate::Property<Raft>;
+
+const PROPERTIES: &[Property] = &[
+    Property::sometimes("configuration-changed", |_, state| state.marks.reconfigured),
+    Property::always("election-safety", |_, state| !state.marks.elected_twice),
+    Property::always("leader-append-only", |_, state| !state.marks.leader_rewritten),
+    Property::always("log-matching", log_matching),
+    Property::always("leader-completeness", leader_completeness),
+    Property::always("state-machine-safety", state_machine_safety),
+    Property::always("commit-needs-durable-quorum", commit_is_durable),
+    Property::always("vote-and-term-stay", vote_and_term_stay),
+    Property::sometimes("leader-elected", |_, state| !state.elected.is_empty()),
+    Property::sometimes("entry-committed", |_, state| !state.committed.is_empty()),
+    Property::sometimes("conflicting-suffix-truncated", |_, state| state.marks.truncated),
+    Property::sometimes("recovered", |_, state| state.marks.recovered),
+    // A read's index covers every entry that was committed when the read arrived (thesis, section 6.4).
+    Property::always("reads-never-stale", |_, state| !state.marks.read_stale),
+    Property::sometimes("read-confirmed", |_, state| state.marks.read),
 ];
 
 /// The properties of a model: the first one only where configurations change, the last two only where there
 /// are reads.
-pub(super) fn of(raft: &Raft) -> &'static [Property<Raft>] {
+pub(super) fn of(raft: &Raft) -> &'static [Property] {
     let end = PROPERTIES.len() - if raft.has_reads() { 0 } else { 2 };
     &PROPERTIES[usize::from(!raft.has_changes())..end]
-}
-
-fn election_safety(_: &Raft, state: &State) -> bool {
-    !state.marks.elected_twice
-}
-
-fn leader_append_only(_: &Raft, state: &State) -> bool {
-    !state.marks.leader_rewritten
 }
 
 /// Logs that have an entry of the same index and term are the same up to it.
@@ -80,33 +74,4 @@ fn vote_and_term_stay(_: &Raft, state: &State) -> bool {
         let (term, vote) = node.told;
         node.term > term || node.term == term && (vote.is_none() || vote == node.vote)
     })
-}
-
-fn leader_elected(_: &Raft, state: &State) -> bool {
-    !state.elected.is_empty()
-}
-
-fn entry_committed(_: &Raft, state: &State) -> bool {
-    !state.committed.is_empty()
-}
-
-fn suffix_truncated(_: &Raft, state: &State) -> bool {
-    state.marks.truncated
-}
-
-fn configuration_changed(_: &Raft, state: &State) -> bool {
-    state.marks.reconfigured
-}
-
-/// A read's index covers every entry that was committed when the read arrived (thesis, section 6.4).
-fn reads_never_stale(_: &Raft, state: &State) -> bool {
-    !state.marks.read_stale
-}
-
-fn read_confirmed(_: &Raft, state: &State) -> bool {
-    state.marks.read
-}
-
-fn recovered(_: &Raft, state: &State) -> bool {
-    state.marks.recovered
 }

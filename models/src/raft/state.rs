@@ -39,6 +39,7 @@ pub struct Disk {
     /// [`Rules::applied_configuration`](super::Rules::applied_configuration); else 0.
     pub configured: u32,
 }
+crate::clone_in_place!(Disk { term, vote, commit, log, led, configured });
 
 /// A read that a leader has taken and not confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -95,6 +96,26 @@ pub struct NodeState {
     /// [`Rules::applied_configuration`](super::Rules::applied_configuration); else 0.
     pub configured: u32,
 }
+crate::clone_in_place!(NodeState {
+    up,
+    role,
+    term,
+    vote,
+    log,
+    commit,
+    votes,
+    next,
+    matched,
+    disk,
+    pending,
+    held,
+    freed,
+    verified,
+    told,
+    reads,
+    configuration,
+    configured
+});
 
 impl NodeState {
     fn new(nodes: NodeId, voters: NodeId) -> Self {
@@ -162,42 +183,6 @@ impl NodeState {
     }
 }
 
-impl Clone for NodeState {
-    fn clone(&self) -> Self {
-        let mut out = Self::default();
-        out.clone_from(self);
-        out
-    }
-    /// Reuses existing allocations.
-    fn clone_from(&mut self, source: &Self) {
-        self.up = source.up;
-        self.role = source.role;
-        self.term = source.term;
-        self.vote = source.vote;
-        self.log.clone_from(&source.log);
-        self.commit = source.commit;
-        self.votes = source.votes;
-        self.verified = source.verified;
-        self.told = source.told;
-        self.next.clone_from(&source.next);
-        self.matched.clone_from(&source.matched);
-        let disk = &mut self.disk;
-        let from = &source.disk;
-        disk.term = from.term;
-        disk.vote = from.vote;
-        disk.commit = from.commit;
-        disk.led = from.led;
-        disk.configured = from.configured;
-        disk.log.clone_from(&from.log);
-        self.pending.clone_from(&source.pending);
-        self.held.clone_from(&source.held);
-        self.freed = source.freed;
-        self.reads.clone_from(&source.reads);
-        self.configuration = source.configuration;
-        self.configured = source.configured;
-    }
-}
-
 /// The state of the whole cluster. `Eq` and `Hash` ignore the fields that only describe the last action.
 #[derive(Debug)]
 pub struct State {
@@ -224,6 +209,21 @@ pub struct State {
     /// In an open network, the heartbeat delivered in this step: (receiver, sender, term, read).
     pub(super) asked_for: Option<(NodeId, NodeId, u32, u32)>,
 }
+crate::clone_in_place!(State {
+    nodes,
+    messages,
+    proposed,
+    reads,
+    faults,
+    elected,
+    committed,
+    committed_by,
+    committed_in,
+    marks,
+    delivered,
+    promised,
+    asked_for
+});
 
 /// History variables that record events for the properties.
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
@@ -311,30 +311,6 @@ impl State {
     /// Every message ever sent in a bounded network.
     pub fn messages(&self) -> impl Iterator<Item = &Envelope> {
         self.messages.iter()
-    }
-}
-
-impl Clone for State {
-    fn clone(&self) -> Self {
-        let mut out = Self::new(0, 0);
-        out.clone_from(self);
-        out
-    }
-    /// Reuses existing allocations.
-    fn clone_from(&mut self, source: &Self) {
-        self.nodes.clone_from(&source.nodes);
-        self.messages.clone_from(&source.messages);
-        self.proposed = source.proposed;
-        self.reads = source.reads;
-        self.faults = source.faults;
-        self.elected.clone_from(&source.elected);
-        self.committed.clone_from(&source.committed);
-        self.committed_by.clone_from(&source.committed_by);
-        self.committed_in = source.committed_in;
-        self.marks = source.marks;
-        self.delivered = source.delivered;
-        self.promised = source.promised;
-        self.asked_for = source.asked_for;
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Action, Bounds, Envelope, LogEntry, Membership, Message, Raft, Reads, Rules, State};
 use crate::presets::{Delivery, LastDelivery, Pairs, Waiting};
-use crate::{Exploration, Lens, Limits, Model, NodeId, Step, Verdict, explore};
+use crate::{Exploration, Lens, Limits, Model, NodeId, Step, Verdict, explore, first_state};
 
 pub(super) fn model(nodes: NodeId, rules: Rules, bounds: (u32, u32, u8)) -> Raft {
     let bounds =
@@ -29,7 +29,14 @@ pub(super) fn sound(name: &str, model: &Raft) -> Exploration<Action> {
 #[test]
 #[ignore = "slow"]
 fn nightly_states_of_small_clusters() {
-    for (nodes, rules, bounds, counts) in COUNTS {
+    // The bounds are terms, entries and crashes. The counts are states and edges; with the history
+    // variables, so that there are more than `tests/it/raft_naive` counts.
+    for (nodes, rules, bounds, counts) in [
+        (2, Rules::paper(), (1, 1, 0), (137, 934)),
+        (2, Rules::paper(), (2, 1, 1), (45_204, 436_802)),
+        (2, Rules::lagging(), (1, 1, 1), (5_692, 44_116)),
+        (3, Rules::lagging(), (1, 0, 0), (26_724, 323_580)),
+    ] {
         let found = explored(nodes, rules, bounds);
         assert_eq!((found.bound, violated(&found)), (None, vec![]), "{nodes} {bounds:?}");
         assert_eq!((found.states, found.edges()), counts, "{nodes} {bounds:?}");
@@ -46,9 +53,13 @@ impl Script {
 
     pub(super) fn of(nodes: NodeId, rules: Rules) -> Self {
         let model = model(nodes, rules, (9, 9, 9));
-        let mut states = Vec::new();
-        model.initial(&mut states);
-        Self(model, states.remove(0))
+        Self(model, first_state(&model))
+    }
+
+    /// Three nodes in an open network.
+    pub(super) fn open(rules: Rules) -> Self {
+        let model = Raft::open(3, rules).unwrap();
+        Self(model, first_state(&model))
     }
 
     pub(super) fn take(&mut self, action: &Action) {
@@ -131,7 +142,7 @@ fn figure_8() {
         // The new leader believes that its follower has the first entry.
         script.replicate(0, 1);
         script.replicate(0, 1);
-        let counted = script.0.step(&mut script.1, &Action::AdvanceCommit { node: 0 }) == Step::Taken;
+        let counted = script.takes(&Action::AdvanceCommit { node: 0 });
         assert_eq!(counted, !commits_own_term_only);
         script.take(&Action::Crash { node: 0 });
         script.take(&Action::Restart { node: 2, commit: 0 });
@@ -174,7 +185,7 @@ fn votes_compare_logs() {
         script.deliver(2, 1, |message| matches!(message, Message::Vote { .. }));
         let granted = !votes_compare_logs;
         script.deliver(1, 2, |it| matches!(it, Message::VoteReply { granted: g, .. } if *g == granted));
-        let led = script.0.step(&mut script.1, &Action::BecomeLeader { node: 2 }) == Step::Taken;
+        let led = script.takes(&Action::BecomeLeader { node: 2 });
         assert_eq!(led, granted);
         let broken: &[_] = if granted { &["leader-completeness"] } else { &[] };
         assert_eq!(script.broken(), broken);
@@ -234,50 +245,30 @@ fn lenses_see_what_they_are_for() {
 #[ignore = "slow"]
 fn nightly_every_rule_is_safe() {
     let paper = Rules::paper();
-    let mut counts = Vec::new();
-    for (name, rules, bounds) in [
-        ("empty entry", Rules { empty_entry: true, ..paper }, (2, 0, 1)),
-        ("batch", Rules { batch: 2, ..paper }, (1, 2, 1)),
-        ("heartbeats", Rules { heartbeats: true, ..paper }, (1, 1, 1)),
-        ("hints", Rules { hints: true, ..paper }, (2, 1, 1)),
-        ("pre-vote", Rules { pre_vote: true, ..paper }, (1, 1, 1)),
-        ("check-quorum", Rules { check_quorum: true, ..paper }, (2, 1, 1)),
-        ("transfer", Rules { transfer: true, ..paper }, (2, 1, 0)),
-        ("snapshots", Rules { snapshots: true, ..paper }, (2, 1, 0)),
-        ("learns commit", Rules { learns_commit: true, ..paper }, (2, 1, 1)),
-        ("commit kept", Rules { commit_kept: true, ..paper }, (2, 1, 1)),
-        ("crate", Rules { learns_commit: false, ..Rules::crate_0_7() }, (1, 0, 1)),
+    for (name, rules, bounds, states) in [
+        ("empty entry", Rules { empty_entry: true, ..paper }, (2, 0, 1), 27_898),
+        ("batch", Rules { batch: 2, ..paper }, (1, 2, 1), 15_502),
+        ("heartbeats", Rules { heartbeats: true, ..paper }, (1, 1, 1), 478),
+        ("hints", Rules { hints: true, ..paper }, (2, 1, 1), 64_740),
+        ("pre-vote", Rules { pre_vote: true, ..paper }, (1, 1, 1), 6_922),
+        ("check-quorum", Rules { check_quorum: true, ..paper }, (2, 1, 1), 101_352),
+        ("transfer", Rules { transfer: true, ..paper }, (2, 1, 0), 22_171),
+        ("snapshots", Rules { snapshots: true, ..paper }, (2, 1, 0), 13_377),
+        ("learns commit", Rules { learns_commit: true, ..paper }, (2, 1, 1), 76_956),
+        ("commit kept", Rules { commit_kept: true, ..paper }, (2, 1, 1), 42_732),
+        ("crate", Rules { learns_commit: false, ..Rules::crate_0_7() }, (1, 0, 1), 12_754),
     ] {
-        counts.push((name, sound(name, &model(2, rules, bounds)).states));
+        assert_eq!(sound(name, &model(2, rules, bounds)).states, states, "{name}");
     }
-    assert_eq!(counts, RULES);
 }
-
-/// States of two nodes with one rule each.
-const RULES: [(&str, u64); 11] = [
-    ("empty entry", 27_898),
-    ("batch", 15_502),
-    ("heartbeats", 478),
-    ("hints", 64_740),
-    ("pre-vote", 6_922),
-    ("check-quorum", 101_352),
-    ("transfer", 22_171),
-    ("snapshots", 13_377),
-    ("learns commit", 76_956),
-    ("commit kept", 42_732),
-    ("crate", 12_754),
-];
 
 /// In an open network: a vote waits for the disk, and leaves after it even where the voter has gone on to a
 /// newer term.
 #[test]
 fn what_waits_for_the_disk_leaves_after_it() {
     for late_flush in [true, false] {
-        let model = Raft::open(3, Rules { late_flush, ..Rules::crate_0_7() }).unwrap();
-        let mut states = Vec::new();
-        model.initial(&mut states);
-        let mut state = states.remove(0);
-        let mut takes = |action: &Action| model.step(&mut state, action) == Step::Taken;
+        let mut script = Script::open(Rules { late_flush, ..Rules::crate_0_7() });
+        let mut takes = |action: &Action| script.takes(action);
         let say = |from, to, message| Envelope { from, to, message };
         let vote = say(1, 0, Message::VoteReply { term: 1, granted: true });
         assert!(takes(&Action::Deliver(say(0, 1, Message::Vote { term: 1, last: (0, 0) }))));
@@ -297,10 +288,7 @@ fn what_waits_for_the_disk_leaves_after_it() {
 /// the disk.
 #[test]
 fn a_crash_loses_the_commit_of_what_was_not_synced() {
-    let model = Raft::open(3, Rules::crate_0_7()).unwrap();
-    let mut states = Vec::new();
-    model.initial(&mut states);
-    let mut state = states.remove(0);
+    let mut script = Script::open(Rules::crate_0_7());
     let entries = |term, commit| {
         let entries = vec![LogEntry { term, value: term }];
         let message = Message::Append { term, previous: (0, 0), entries, commit };
@@ -308,9 +296,9 @@ fn a_crash_loses_the_commit_of_what_was_not_synced() {
     };
     let (persist, crash) = (Action::Persist { node: 1 }, Action::Crash { node: 1 });
     for action in &[entries(1, 0), persist, entries(2, 1), crash] {
-        assert_eq!(model.step(&mut state, action), Step::Taken);
+        script.take(action);
     }
-    assert_eq!((state.node(1).commit, state.node(1).last()), (0, (1, 1)));
+    assert_eq!((script.1.node(1).commit, script.1.node(1).last()), (0, (1, 1)));
 }
 
 #[test]
@@ -344,14 +332,3 @@ fn transitions_are_named_in_their_order() {
         }
     }
 }
-
-/// Nodes, rules, bounds (terms, entries, crashes), states and edges.
-type Count = (NodeId, Rules, (u32, u32, u8), (u64, u64));
-
-/// With the history variables, so that there are more than `tests/it/raft_naive` counts.
-const COUNTS: [Count; 4] = [
-    (2, Rules::paper(), (1, 1, 0), (137, 934)),
-    (2, Rules::paper(), (2, 1, 1), (45_204, 436_802)),
-    (2, Rules::lagging(), (1, 1, 1), (5_692, 44_116)),
-    (3, Rules::lagging(), (1, 0, 0), (26_724, 323_580)),
-];

@@ -43,7 +43,7 @@ impl LastDelivery for State {
 impl Inbox for State {
     fn waiting(&self, to: NodeId, each: &mut dyn FnMut(WaitingMessage)) {
         let node = self.node(to);
-        self.traffic.each(&mut |_, envelope| {
+        self.traffic.each(&mut |envelope| {
             let ballot = envelope.message.ballot();
             if envelope.to != to || (ballot < node.promise && ballot != Ballot::ZERO) {
                 return;

@@ -2,19 +2,22 @@
 
 use super::SequencePaxos;
 use super::state::{NodeState, Phase, Role, State};
-use crate::{Kind, Property};
 
-pub(super) const PROPERTIES: &[Property<SequencePaxos>] = &[
-    Property { name: "decided-logs-agree", kind: Kind::Always, holds: decided_logs_agree },
-    Property { name: "decided-within-log", kind: Kind::Always, holds: decided_within_log },
-    Property { name: "accepted-within-log", kind: Kind::Always, holds: accepted_within_log },
-    Property { name: "one-leader-per-ballot", kind: Kind::Always, holds: one_leader_per_ballot },
-    Property { name: "decided-needs-accept-quorum", kind: Kind::Always, holds: decided_needs_accept_quorum },
-    Property { name: "decided-entries-stay", kind: Kind::Always, holds: decided_entries_stay },
-    Property { name: "leader-elected", kind: Kind::Sometimes, holds: leader_elected },
-    Property { name: "entry-decided", kind: Kind::Sometimes, holds: entry_decided },
-    Property { name: "conflicting-suffix-truncated", kind: Kind::Sometimes, holds: suffix_truncated },
-    Property { name: "recovered", kind: Kind::Sometimes, holds: recovered },
+type Property = crate::Property<SequencePaxos>;
+
+pub(super) const PROPERTIES: &[Property] = &[
+    Property::always("decided-logs-agree", decided_logs_agree),
+    Property::always("decided-within-log", decided_within_log),
+    // Nobody acknowledges more entries than it has.
+    Property::always("accepted-within-log", |_, state| state.nodes.iter().all(|node| node.hole == 0)),
+    Property::always("one-leader-per-ballot", one_leader_per_ballot),
+    Property::always("decided-needs-accept-quorum", decided_needs_accept_quorum),
+    // A node never changes an entry that it has decided, even if no other node has decided it.
+    Property::always("decided-entries-stay", |_, state| !state.marks.rewritten),
+    Property::sometimes("leader-elected", leader_elected),
+    Property::sometimes("entry-decided", |_, state| state.nodes.iter().any(|node| node.decided > 0)),
+    Property::sometimes("conflicting-suffix-truncated", |_, state| state.marks.truncated),
+    Property::sometimes("recovered", |_, state| state.marks.recovered),
 ];
 
 /// The node with the highest decided index.
@@ -36,11 +39,6 @@ fn decided_within_log(_: &SequencePaxos, state: &State) -> bool {
     state.nodes.iter().all(|node| node.decided <= node.log.len())
 }
 
-/// Nobody acknowledges more entries than it has.
-fn accepted_within_log(_: &SequencePaxos, state: &State) -> bool {
-    state.nodes.iter().all(|node| node.hole == 0)
-}
-
 /// A ballot names its owner, so two leaders share one only when a node leads in a ballot of another.
 fn one_leader_per_ballot(_: &SequencePaxos, state: &State) -> bool {
     let mut nodes = (0..).zip(&state.nodes);
@@ -58,23 +56,6 @@ fn decided_needs_accept_quorum(_: &SequencePaxos, state: &State) -> bool {
     })
 }
 
-/// A node never changes an entry that it has decided, even if no other node has decided it.
-fn decided_entries_stay(_: &SequencePaxos, state: &State) -> bool {
-    !state.marks.rewritten
-}
-
 fn leader_elected(_: &SequencePaxos, state: &State) -> bool {
     state.nodes.iter().any(|node| node.is(Role::Leader, Phase::Accept))
-}
-
-fn entry_decided(_: &SequencePaxos, state: &State) -> bool {
-    state.nodes.iter().any(|node| node.decided > 0)
-}
-
-fn suffix_truncated(_: &SequencePaxos, state: &State) -> bool {
-    state.marks.truncated
-}
-
-fn recovered(_: &SequencePaxos, state: &State) -> bool {
-    state.marks.recovered
 }

@@ -35,16 +35,7 @@ pub enum Phase {
 
 /// Role and phase as a number below 8, the same for the model and for a projection of an implementation.
 pub fn role_code(role: Role, phase: Phase) -> u8 {
-    let phase = match phase {
-        Phase::None => 0,
-        Phase::Prepare => 1,
-        Phase::Accept => 2,
-        Phase::Recover => 3,
-    };
-    match role {
-        Role::Follower => phase,
-        Role::Leader => 4 + phase,
-    }
+    4 * role as u8 + phase as u8
 }
 
 /// The summary of its sender's log that a promise carries.
@@ -100,6 +91,7 @@ pub struct Leading {
     /// The entries of that log that the leader lacks. Kept until the prepare phase ends.
     pub max_sync: Option<LogSync>,
 }
+crate::clone_in_place!(Leading { promises, accepted, sequences, max_round, max_accepted, max_sync });
 
 impl Leading {
     pub(super) fn clear(&mut self) {
@@ -109,22 +101,6 @@ impl Leading {
         self.max_round = Ballot::ZERO;
         self.max_accepted = 0;
         self.max_sync = None;
-    }
-}
-
-impl Clone for Leading {
-    fn clone(&self) -> Self {
-        let mut out = Self::default();
-        out.clone_from(self);
-        out
-    }
-    fn clone_from(&mut self, source: &Self) {
-        self.promises.clone_from(&source.promises);
-        self.accepted.clone_from(&source.accepted);
-        self.sequences.clone_from(&source.sequences);
-        self.max_round = source.max_round;
-        self.max_accepted = source.max_accepted;
-        self.max_sync.clone_from(&source.max_sync);
     }
 }
 
@@ -160,6 +136,21 @@ pub struct NodeState {
     /// Volatile: the leader's variables.
     pub leading: Leading,
 }
+crate::clone_in_place!(NodeState {
+    up,
+    promise,
+    accepted_round,
+    decided,
+    log,
+    role,
+    phase,
+    sequence,
+    cached,
+    buffered,
+    batch,
+    hole,
+    leading
+});
 
 impl NodeState {
     /// Whether it is in this role and phase.
@@ -181,29 +172,6 @@ impl NodeState {
         self.phase = phase;
         self.sequence = Sequence::default();
         self.cached = None;
-    }
-}
-
-impl Clone for NodeState {
-    fn clone(&self) -> Self {
-        let mut out = Self::default();
-        out.clone_from(self);
-        out
-    }
-    fn clone_from(&mut self, source: &Self) {
-        self.up = source.up;
-        self.promise = source.promise;
-        self.accepted_round = source.accepted_round;
-        self.decided = source.decided;
-        self.log.clone_from(&source.log);
-        self.role = source.role;
-        self.phase = source.phase;
-        self.sequence = source.sequence;
-        self.cached = source.cached;
-        self.buffered.clone_from(&source.buffered);
-        self.batch.clone_from(&source.batch);
-        self.hole = source.hole;
-        self.leading.clone_from(&source.leading);
     }
 }
 
@@ -417,8 +385,10 @@ impl Fields for State {
                 field("accepted", &format_args!("{:?}", node.leading.accepted));
             }
         }
-        self.traffic.each(&mut |index, envelope| {
+        let mut index = 0;
+        self.traffic.each(&mut |envelope| {
             visit(&format!("message.{index}"), &format_args!("{envelope:?}"));
+            index += 1;
         });
     }
 }

@@ -82,38 +82,27 @@ impl Traffic {
     pub(super) fn arrivals(&self, out: &mut Vec<Envelope>) {
         match self {
             Self::Open => {}
-            Self::Fifo(links) => {
-                let nodes = links.len().isqrt();
-                out.extend(links.iter().enumerate().filter_map(|(at, link)| {
-                    let message = link.front()?.clone();
-                    Some(Envelope { from: (at / nodes) as NodeId, to: (at % nodes) as NodeId, message })
-                }));
-            }
+            Self::Fifo(links) => out.extend(queued(links, 1)),
             Self::Tracked(ever) => out.extend(ever.iter().cloned()),
         }
     }
 
-    /// Calls `visit` for every message, with its index.
-    pub(super) fn each(&self, visit: &mut dyn FnMut(usize, &Envelope)) {
+    /// Calls `visit` for every message.
+    pub(super) fn each(&self, visit: &mut dyn FnMut(&Envelope)) {
         match self {
             Self::Open => {}
-            Self::Fifo(links) => {
-                let nodes = links.len().isqrt();
-                let mut place = 0;
-                for (at, link) in links.iter().enumerate() {
-                    for message in link {
-                        let from = (at / nodes) as NodeId;
-                        let to = (at % nodes) as NodeId;
-                        visit(place, &Envelope { from, to, message: message.clone() });
-                        place += 1;
-                    }
-                }
-            }
-            Self::Tracked(ever) => {
-                for (place, envelope) in ever.iter().enumerate() {
-                    visit(place, envelope);
-                }
-            }
+            Self::Fifo(links) => queued(links, usize::MAX).for_each(|envelope| visit(&envelope)),
+            Self::Tracked(ever) => ever.iter().for_each(visit),
         }
     }
+}
+
+/// The messages of all links, at most `depth` from the front of each.
+fn queued(links: &[VecDeque<Message>], depth: usize) -> impl Iterator<Item = Envelope> {
+    let nodes = links.len().isqrt();
+    links.iter().enumerate().flat_map(move |(at, link)| {
+        let from = (at / nodes) as NodeId;
+        let to = (at % nodes) as NodeId;
+        link.iter().take(depth).map(move |message| Envelope { from, to, message: message.clone() })
+    })
 }

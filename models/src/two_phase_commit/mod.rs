@@ -40,7 +40,7 @@ mod view;
 pub use predicates::{Instances, predicates};
 pub use state::{Coordinator, ResourceManager, State};
 
-use crate::{Kind, Model, NodeId, Predicates, Property, Refusal, Step};
+use crate::{Model, NodeId, Predicates, Refusal, Step};
 
 /// The most resource managers that a state has room for.
 pub const RESOURCE_MANAGERS_MAX: u8 = 15;
@@ -260,43 +260,31 @@ impl Model for TwoPhaseCommit {
         }
     }
 
-    fn properties(&self) -> &'static [Property<Self>] {
+    fn properties(&self) -> &'static [Property] {
         if self.switches.crash { &PROPERTIES } else { &PROPERTIES[..PROPERTIES.len() - 1] }
     }
 }
 
+type Property = crate::Property<TwoPhaseCommit>;
+
 /// The last property applies only if nodes can crash.
-static PROPERTIES: [Property<TwoPhaseCommit>; 5] = [
-    Property {
-        name: "consistent",
-        kind: Kind::Always,
-        holds: |_, state| !(state.any(ResourceManager::Committed) && state.any(ResourceManager::Aborted)),
-    },
-    Property {
-        name: "commit-needs-all-prepared",
-        kind: Kind::Always,
-        holds: |_, state| {
-            let committed =
-                state.coordinator() == Coordinator::Committed || state.any(ResourceManager::Committed);
-            let prepared = !state.any(ResourceManager::Working) && !state.any(ResourceManager::Aborted);
-            !committed || prepared
-        },
-    },
-    Property {
-        name: "commits",
-        kind: Kind::Sometimes,
-        holds: |_, state| state.any(ResourceManager::Committed),
-    },
-    Property {
-        name: "aborts",
-        kind: Kind::Sometimes,
-        holds: |_, state| state.coordinator() == Coordinator::Aborted && state.any(ResourceManager::Aborted),
-    },
-    Property {
-        name: "recovers-in-doubt",
-        kind: Kind::Sometimes,
-        holds: |_, state| (1..=state.resource_managers()).any(|rm| state.in_doubt(rm)),
-    },
+static PROPERTIES: [Property; 5] = [
+    Property::always("consistent", |_, state| {
+        !(state.any(ResourceManager::Committed) && state.any(ResourceManager::Aborted))
+    }),
+    Property::always("commit-needs-all-prepared", |_, state| {
+        let committed =
+            state.coordinator() == Coordinator::Committed || state.any(ResourceManager::Committed);
+        let prepared = !state.any(ResourceManager::Working) && !state.any(ResourceManager::Aborted);
+        !committed || prepared
+    }),
+    Property::sometimes("commits", |_, state| state.any(ResourceManager::Committed)),
+    Property::sometimes("aborts", |_, state| {
+        state.coordinator() == Coordinator::Aborted && state.any(ResourceManager::Aborted)
+    }),
+    Property::sometimes("recovers-in-doubt", |_, state| {
+        (1..=state.resource_managers()).any(|rm| state.in_doubt(rm))
+    }),
 ];
 
 #[cfg(test)]

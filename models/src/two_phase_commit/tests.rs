@@ -1,6 +1,8 @@
 use super::*;
 use crate::presets::{Pairs, Waiting};
-use crate::{Event, Exploration, Fields, Lens, Limits, Outcome, Verdict, Walk, Walked, explore, stable_hash};
+use crate::{
+    Event, Exploration, Fields, Kind, Lens, Limits, Outcome, Verdict, Walk, Walked, explore, stable_hash,
+};
 use std::fmt::Write;
 
 const FAULTS: Switches = Switches { crash: true, timeout: true };

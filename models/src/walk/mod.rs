@@ -4,7 +4,7 @@
 //! counts the outcomes. If an action has several successor states, the walk keeps all of them as candidates
 //! until later events decide. Taking only the first would hide the others.
 
-use crate::{Model, Refusal, Step};
+use crate::{Model, Refusal, Step, first_state};
 use serde::{Deserialize, Serialize};
 
 /// Candidates kept at once; beyond this the walk is out of bounds.
@@ -116,10 +116,7 @@ impl<M: Model> Walk<M> {
     /// # Panics
     /// When the model has no initial state: an error of the model.
     pub fn new(model: M) -> Self {
-        let mut states = Vec::new();
-        model.initial(&mut states);
-        assert!(!states.is_empty(), "a model has at least one initial state");
-        let initial = states.swap_remove(0);
+        let initial = first_state(&model);
         Self {
             candidates: vec![initial.clone()],
             initial,
@@ -227,9 +224,7 @@ impl<M: Model> Walk<M> {
         if self.candidates.is_empty() {
             self.candidates.push(self.initial.clone());
         }
-        if let Some(state) = self.candidates.first_mut() {
-            project(state);
-        }
+        project(&mut self.candidates[0]);
         self.lost = false;
     }
 

@@ -7,16 +7,14 @@
 )]
 
 use misrule_models::raft::{Action, Envelope, LogEntry, Message, Raft, Role, Rules, State};
-use misrule_models::{Kind, Model, NodeId, Step};
+use misrule_models::{Kind, Model, NodeId, Step, first_state};
 
 struct Cluster(Raft, State);
 
 impl Cluster {
     fn new(rules: Rules) -> Self {
         let model = Raft::open(3, rules).unwrap();
-        let mut states = Vec::new();
-        model.initial(&mut states);
-        Self(model, states.remove(0))
+        Self(model, first_state(&model))
     }
 
     fn take(&mut self, action: Action) {

@@ -1,56 +1,20 @@
 //! Explores Sequence Paxos within small bounds.
 
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
 use misrule_models::presets::Pairs;
 use misrule_models::sequence_paxos::{
     Action, Ballot, Bounds, Envelope, LogSync, Message, Network, Phase, Projection, Role, Rules, Sequence,
     SequencePaxos, State, role_code,
 };
-use misrule_models::{Kind, Lens, LogRelation, Model, Replicas, Step};
-use rustc_hash::FxHashSet;
-use std::collections::VecDeque;
+use misrule_models::{Lens, Limits, LogRelation, Model, Replicas, Step, Verdict, explore, first_state};
 
 /// What an exhaustive search found.
-#[derive(Debug, Default, PartialEq, Eq)]
 struct Found {
-    states: usize,
-    transitions: usize,
+    states: u64,
+    transitions: u64,
     violated: Vec<&'static str>,
     never: Vec<&'static str>,
-}
-
-fn explore<M: Model>(model: &M) -> Found {
-    let mut queue = Vec::new();
-    model.initial(&mut queue);
-    let mut queue = VecDeque::from(queue);
-    let mut seen: FxHashSet<M::State> = queue.iter().cloned().collect();
-    let mut found = Found::default();
-    let mut met = vec![false; model.properties().len()];
-    let mut actions = Vec::new();
-    while let Some(state) = queue.pop_front() {
-        for (property, met) in model.properties().iter().zip(&mut met) {
-            *met |= (property.holds)(model, &state) == (property.kind == Kind::Sometimes);
-        }
-        actions.clear();
-        model.enabled(&state, &mut actions);
-        for action in &actions {
-            let mut next = state.clone();
-            assert!(matches!(model.step(&mut next, action), Step::Taken), "enabled and refused: {action:?}");
-            found.transitions += 1;
-            if !seen.contains(&next) {
-                seen.insert(next.clone());
-                queue.push_back(next);
-            }
-        }
-    }
-    found.states = seen.len();
-    for (property, met) in model.properties().iter().zip(met) {
-        match property.kind {
-            Kind::Always if met => found.violated.push(property.name),
-            Kind::Sometimes if !met => found.never.push(property.name),
-            _ => {}
-        }
-    }
-    found
 }
 
 fn bounds(ballot_max: u32, entries_max: u32, faults_max: u8) -> Bounds {
@@ -58,7 +22,16 @@ fn bounds(ballot_max: u32, entries_max: u32, faults_max: u8) -> Bounds {
 }
 
 fn check(nodes: u8, rules: Rules, network: Network, bounds: Bounds) -> Found {
-    explore(&SequencePaxos::bounded(nodes, rules, network, bounds))
+    let found = explore(&SequencePaxos::bounded(nodes, rules, network, bounds), Limits::default()).unwrap();
+    assert_eq!(found.bound, None);
+    let named =
+        |verdict| found.properties.iter().filter(|it| it.verdict == verdict).map(|it| it.name).collect();
+    Found {
+        states: found.states,
+        transitions: found.edges(),
+        violated: named(Verdict::Violated),
+        never: named(Verdict::NotSeen),
+    }
 }
 
 #[test]
@@ -89,7 +62,7 @@ fn the_paper_is_not_safe_where_messages_repeat() {
 }
 
 /// Takes an action that must be enabled, and says what it sent.
-fn take(model: &SequencePaxos, state: &mut State, action: &Action) -> Vec<Envelope> {
+pub(crate) fn take(model: &SequencePaxos, state: &mut State, action: &Action) -> Vec<Envelope> {
     assert_eq!(model.step(state, action), Step::Taken, "{action:?}");
     state.sent().to_vec()
 }
@@ -107,7 +80,7 @@ fn deliver(Envelope { from, to, message }: Envelope) -> Action {
 }
 
 /// Delivers messages until none is left.
-fn settle(model: &SequencePaxos, state: &mut State, mut waiting: Vec<Envelope>) {
+pub(crate) fn settle(model: &SequencePaxos, state: &mut State, mut waiting: Vec<Envelope>) {
     while !waiting.is_empty() {
         let envelope = waiting.remove(0);
         waiting.extend(take(model, state, &deliver(envelope)));
@@ -117,9 +90,7 @@ fn settle(model: &SequencePaxos, state: &mut State, mut waiting: Vec<Envelope>) 
 /// Three nodes that follow node 0 and have decided entry 1.
 fn decided() -> (SequencePaxos, State) {
     let model = SequencePaxos::open(3, Rules::crate_0_2());
-    let mut state = Vec::new();
-    model.initial(&mut state);
-    let mut state = state.remove(0);
+    let mut state = first_state(&model);
     let sent = take(&model, &mut state, &Action::Elect { node: 0, ballot: Ballot::of(1, 0) });
     settle(&model, &mut state, sent);
     let sent = take(&model, &mut state, &Action::Append { node: 0, entry: 1 });

@@ -1,29 +1,10 @@
 //! What only following uses: ticks, batches, and links that lose order.
 
+use crate::sequence_paxos::{settle, take};
 use misrule_models::sequence_paxos::{
     Action, Ballot, Envelope, LogSync, Message, Rules, Sequence, SequencePaxos, State,
 };
-use misrule_models::{Kind, Model, NodeId, Step};
-
-fn start(model: &SequencePaxos) -> State {
-    let mut states = Vec::new();
-    model.initial(&mut states);
-    states.remove(0)
-}
-
-/// Takes an action that must be enabled, and says what it sent.
-fn take(model: &SequencePaxos, state: &mut State, action: &Action) -> Vec<Envelope> {
-    assert_eq!(model.step(state, action), Step::Taken, "{action:?}");
-    state.sent().to_vec()
-}
-
-/// Delivers messages until none is left.
-fn settle(model: &SequencePaxos, state: &mut State, mut waiting: Vec<Envelope>) {
-    while !waiting.is_empty() {
-        let Envelope { from, to, message } = waiting.remove(0);
-        waiting.extend(take(model, state, &Action::Deliver { from, to, message }));
-    }
-}
+use misrule_models::{Kind, Model, NodeId, Step, first_state};
 
 fn broken(model: &SequencePaxos, state: &State) -> Vec<&'static str> {
     let always = model.properties().iter().filter(|property| property.kind == Kind::Always);
@@ -41,7 +22,7 @@ fn append(entry: u32) -> Action {
 /// Three nodes that follow node 0, with this batch size.
 fn elected(batch: u32) -> (SequencePaxos, State) {
     let model = SequencePaxos::open(3, Rules { batch, ..Rules::crate_0_2() });
-    let mut state = start(&model);
+    let mut state = first_state(&model);
     let sent = take(&model, &mut state, &tick(0, Some(Ballot::of(1, 0)), false));
     settle(&model, &mut state, sent);
     (model, state)
@@ -50,7 +31,7 @@ fn elected(batch: u32) -> (SequencePaxos, State) {
 #[test]
 fn a_tick_is_its_parts_in_order() {
     let model = SequencePaxos::open(3, Rules::crate_0_2());
-    let (mut whole, mut parts) = (start(&model), start(&model));
+    let (mut whole, mut parts) = (first_state(&model), first_state(&model));
     let ballot = Ballot::of(1, 0);
     let all = Action::Tick { node: 0, elected: Some(ballot), resend: true, flush: true };
     let sent = take(&model, &mut whole, &all);

@@ -200,33 +200,19 @@ fn nightly_membership_is_safe_and_its_states_are_counted() {
     let joint = Rules { membership: Membership::Joint, ..paper };
     let applied = Rules { applied_configuration: true, change_in_own_term: false, ..paper };
     let whole = Rules { whole_configurations: true, change_in_own_term: false, ..joint };
-    let mut counts = Vec::new();
-    for (name, rules, bounds) in [
-        ("whole", whole, (1, 2, 0)),
-        ("whole, two terms", whole, (2, 1, 0)),
-        ("single", paper, (1, 2, 0)),
-        ("single with a crash", Rules { empty_entry: true, ..paper }, (1, 1, 1)),
-        ("joint", joint, (1, 3, 0)),
-        ("applied", applied, (1, 1, 1)),
-        ("applied, two terms", applied, (2, 1, 0)),
-        ("applied, joint", Rules { membership: Membership::Joint, ..applied }, (1, 2, 0)),
+    for (name, rules, bounds, states) in [
+        ("whole", whole, (1, 2, 0), 33_425),
+        ("whole, two terms", whole, (2, 1, 0), 30_561),
+        ("single", paper, (1, 2, 0), 2_897),
+        ("single with a crash", Rules { empty_entry: true, ..paper }, (1, 1, 1), 5_354),
+        ("joint", joint, (1, 3, 0), 64_313),
+        ("applied", applied, (1, 1, 1), 3_982),
+        ("applied, two terms", applied, (2, 1, 0), 29_361),
+        ("applied, joint", Rules { membership: Membership::Joint, ..applied }, (1, 2, 0), 23_537),
     ] {
         let found = sound(name, &model(2, rules, bounds));
-        counts.push((name, found.states));
+        assert_eq!(found.states, states, "{name}");
         let changed = found.properties.iter().find(|it| it.name == "configuration-changed").unwrap();
         assert_eq!(changed.verdict, Verdict::Seen, "{name}");
     }
-    assert_eq!(counts, COUNTS);
 }
-
-/// States of two nodes.
-const COUNTS: [(&str, u64); 8] = [
-    ("whole", 33_425),
-    ("whole, two terms", 30_561),
-    ("single", 2_897),
-    ("single with a crash", 5_354),
-    ("joint", 64_313),
-    ("applied", 3_982),
-    ("applied, two terms", 29_361),
-    ("applied, joint", 23_537),
-];

@@ -1,6 +1,6 @@
 use crate::raft::tests::{Script, sound};
 use crate::raft::{Action, Bounds, Change, Envelope, LogEntry, Membership, Message, Raft, Reads, Rules};
-use crate::{Model, NodeId, Step, Verdict};
+use crate::{NodeId, Verdict};
 
 const INDEX: Rules = Rules { reads: Reads::Index, ..Rules::paper() };
 const LEASE: Rules = Rules { reads: Reads::Lease, ..Rules::paper() };
@@ -129,11 +129,8 @@ fn a_leader_without_a_vote_asks_those_who_have_one() {
 /// In an open network: heartbeats are for reads that wait, and who answers has heard one for this read.
 #[test]
 fn what_is_said_of_reads_is_checked() {
-    let model = Raft::open(3, Rules { reads: Reads::Index, ..Rules::crate_0_7() }).unwrap();
-    let mut states = Vec::new();
-    model.initial(&mut states);
-    let mut state = states.remove(0);
-    let mut takes = |action: Action| model.step(&mut state, &action) == Step::Taken;
+    let mut script = Script::open(Rules { reads: Reads::Index, ..Rules::crate_0_7() });
+    let mut takes = |action: Action| script.takes(&action);
     let say = |from, to, message| Envelope { from, to, message };
     let persist = |node| Action::Persist { node };
     for action in [Action::Timeout { node: 0 }, persist(0)] {
@@ -163,34 +160,21 @@ fn what_is_said_of_reads_is_checked() {
 #[test]
 #[ignore = "slow"]
 fn nightly_reads_are_safe_and_their_states_are_counted() {
-    let mut counts = Vec::new();
     let single = Rules { membership: Membership::Single, ..INDEX };
-    for (name, rules, bounds) in [
-        ("index", INDEX, (1, 1, 0, 1)),
-        ("index, two reads", INDEX, (1, 1, 0, 2)),
-        ("index with a crash", Rules { empty_entry: true, ..INDEX }, (1, 0, 1, 1)),
-        ("index over a disk that lags", Rules { disk_lags: true, ..INDEX }, (1, 1, 0, 1)),
-        ("index with heartbeats", Rules { heartbeats: true, ..INDEX }, (1, 1, 0, 1)),
-        ("index with changes", single, (1, 2, 0, 1)),
-        ("lease of two", LEASE, (1, 1, 1, 1)),
+    for (name, rules, bounds, states) in [
+        ("index", INDEX, (1, 1, 0, 1), 497),
+        ("index, two reads", INDEX, (1, 1, 0, 2), 2_441),
+        ("index with a crash", Rules { empty_entry: true, ..INDEX }, (1, 0, 1, 1), 914),
+        ("index over a disk that lags", Rules { disk_lags: true, ..INDEX }, (1, 1, 0, 1), 5_496),
+        ("index with heartbeats", Rules { heartbeats: true, ..INDEX }, (1, 1, 0, 1), 233),
+        ("index with changes", single, (1, 2, 0, 1), 20_201),
+        ("lease of two", LEASE, (1, 1, 1, 1), 3_478),
     ] {
         let (term_max, entries_max, faults_max, reads_max) = bounds;
         let model = Raft::new(2, rules, Bounds { term_max, entries_max, faults_max, reads_max }).unwrap();
         let found = sound(name, &model);
         let confirmed = found.properties.iter().find(|it| it.name == "read-confirmed").unwrap();
         assert_eq!(confirmed.verdict, Verdict::Seen, "{name}");
-        counts.push((name, found.states));
+        assert_eq!(found.states, states, "{name}");
     }
-    assert_eq!(counts, COUNTS);
 }
-
-/// States of two nodes.
-const COUNTS: [(&str, u64); 7] = [
-    ("index", 497),
-    ("index, two reads", 2_441),
-    ("index with a crash", 914),
-    ("index over a disk that lags", 5_496),
-    ("index with heartbeats", 233),
-    ("index with changes", 20_201),
-    ("lease of two", 3_478),
-];
