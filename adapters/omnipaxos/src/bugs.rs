@@ -8,37 +8,19 @@ use omnipaxos::storage::StorageOp;
 /// Operations that reach the disk together.
 type AtomicWrite = Vec<StorageOp<Value>>;
 
-/// A planted bug.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Bug {
-    None,
-    TruncationSyncedFirst,
-    RoundSyncedBeforeLog,
+misrule_models::planted_bugs! {
+    pub(crate) enum Bug {
+        // https://github.com/zk1931/jzab/issues/156
+        /// A server that takes over a leader's log syncs the truncation before it writes the entries that
+        /// follow.
+        TruncationSyncedFirst = "truncation-synced-first",
+        // https://github.com/apache/zookeeper/pull/2028
+        /// A server that takes over a leader's log syncs the accepted round before it writes that log.
+        RoundSyncedBeforeLog = "round-synced-before-log",
+    }
 }
 
-/// Every bug with its name and one sentence.
-pub(crate) const BUGS: [(Bug, &str, &str); 2] = [
-    // https://github.com/zk1931/jzab/issues/156
-    (
-        Bug::TruncationSyncedFirst,
-        "truncation-synced-first",
-        "A server that takes over a leader's log syncs the truncation before it writes the entries that \
-         follow.",
-    ),
-    // https://github.com/apache/zookeeper/pull/2028
-    (
-        Bug::RoundSyncedBeforeLog,
-        "round-synced-before-log",
-        "A server that takes over a leader's log syncs the accepted round before it writes that log.",
-    ),
-];
-
 impl Bug {
-    /// The bug with this name, or [`Bug::None`].
-    pub(crate) fn named(name: &str) -> Self {
-        BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
-    }
-
     /// Breaks up an atomic write. Returns the writes to sync first, and leaves the rest in `operations`.
     pub(crate) fn split_atomic_write(self, operations: &mut AtomicWrite) -> Vec<AtomicWrite> {
         let mut early = Vec::new();

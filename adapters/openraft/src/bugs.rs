@@ -7,88 +7,46 @@
 use crate::image::{SharedImage, Waiter, lock};
 use crate::types::{LogId, completed};
 
-/// A bug that a user may write: in the storage, in the state machine, or in what answers clients.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Bug {
-    #[default]
-    None,
-    EarlyFlush,
-    VoteNotSynced,
-    FlushForgotten,
-    FlushDropped,
-    LocalRead,
-    MembershipForgotten,
-    BuiltSnapshotReplacesNewer,
-    SnapshotIdReused,
-    SnapshotIndexBeforeData,
-    TransferStopsElections,
-    InstallKeepsOldMembers,
-    SnapshotFailsWrites,
-    SnapshotAcknowledgesWrites,
+misrule_models::planted_bugs! {
+    pub(crate) enum Bug {
+        /// entries are reported as durable before the disk is synced
+        EarlyFlush = "early-flush",
+        /// a vote is reported as saved before the disk is synced
+        VoteNotSynced = "vote-not-synced",
+        /// nobody is told of a flush in which entries were cut off
+        FlushForgotten = "flush-forgotten",
+        /// who waits for a flush in which entries were cut off is dropped
+        FlushDropped = "flush-dropped",
+        /// the state machine keeps the membership that the cluster started with, and snapshots say that one
+        MembershipForgotten = "membership-forgotten",
+        /// reads are answered without asking the library whether the node leads
+        LocalRead = "local-read",
+        // https://github.com/prisma-risk/tsoracle/pull/426
+        /// a snapshot that took long to build is stored over a leader's newer one
+        BuiltSnapshotReplacesNewer = "built-snapshot-replaces-newer",
+        // https://github.com/camunda/camunda/issues/8381, adapted
+        /// all snapshots of a term have the same id, so a follower joins parts of two
+        SnapshotIdReused = "snapshot-id-reused",
+        // https://github.com/cubefs/cubefs/issues/3160
+        /// the index of a leader's snapshot is stored before its data
+        SnapshotIndexBeforeData = "snapshot-index-before-data",
+        // https://github.com/seaweedfs/seaweedfs/issues/6067, adapted
+        /// a node does not campaign while it receives a snapshot, nor after a transfer that broke off
+        TransferStopsElections = "transfer-stops-elections",
+        // https://github.com/apache/ratis/pull/253, adapted
+        /// the state machine ignores the membership of a leader's snapshot, so its own next snapshot has an
+        /// older one
+        InstallKeepsOldMembers = "install-keeps-old-members",
+        // https://github.com/databendlabs/openraft/pull/2100, adapted
+        /// a former leader reports its waiting writes as failed once a leader's snapshot covers them
+        SnapshotFailsWrites = "snapshot-fails-writes",
+        // https://github.com/scylladb/scylladb/issues/10695, adapted
+        /// a former leader acknowledges its waiting puts once a leader's snapshot covers their indexes
+        SnapshotAcknowledgesWrites = "snapshot-acknowledges-writes",
+    }
 }
 
-/// The bugs that can be planted: name, and what is wrong.
-pub(crate) const BUGS: [(Bug, &str, &str); 13] = [
-    (Bug::EarlyFlush, "early-flush", "entries are reported as durable before the disk is synced"),
-    (Bug::VoteNotSynced, "vote-not-synced", "a vote is reported as saved before the disk is synced"),
-    (Bug::FlushForgotten, "flush-forgotten", "nobody is told of a flush in which entries were cut off"),
-    (Bug::FlushDropped, "flush-dropped", "who waits for a flush in which entries were cut off is dropped"),
-    (
-        Bug::MembershipForgotten,
-        "membership-forgotten",
-        "the state machine keeps the membership that the cluster started with, and snapshots say that one",
-    ),
-    (Bug::LocalRead, "local-read", "reads are answered without asking the library whether the node leads"),
-    // https://github.com/prisma-risk/tsoracle/pull/426
-    (
-        Bug::BuiltSnapshotReplacesNewer,
-        "built-snapshot-replaces-newer",
-        "a snapshot that took long to build is stored over a leader's newer one",
-    ),
-    // https://github.com/camunda/camunda/issues/8381, adapted
-    (
-        Bug::SnapshotIdReused,
-        "snapshot-id-reused",
-        "all snapshots of a term have the same id, so a follower joins parts of two",
-    ),
-    // https://github.com/cubefs/cubefs/issues/3160
-    (
-        Bug::SnapshotIndexBeforeData,
-        "snapshot-index-before-data",
-        "the index of a leader's snapshot is stored before its data",
-    ),
-    // https://github.com/seaweedfs/seaweedfs/issues/6067, adapted
-    (
-        Bug::TransferStopsElections,
-        "transfer-stops-elections",
-        "a node does not campaign while it receives a snapshot, nor after a transfer that broke off",
-    ),
-    // https://github.com/apache/ratis/pull/253, adapted
-    (
-        Bug::InstallKeepsOldMembers,
-        "install-keeps-old-members",
-        "the state machine ignores the membership of a leader's snapshot, so its own next snapshot has an \
-         older one",
-    ),
-    // https://github.com/databendlabs/openraft/pull/2100, adapted
-    (
-        Bug::SnapshotFailsWrites,
-        "snapshot-fails-writes",
-        "a former leader reports its waiting writes as failed once a leader's snapshot covers them",
-    ),
-    // https://github.com/scylladb/scylladb/issues/10695, adapted
-    (
-        Bug::SnapshotAcknowledgesWrites,
-        "snapshot-acknowledges-writes",
-        "a former leader acknowledges its waiting puts once a leader's snapshot covers their indexes",
-    ),
-];
-
 impl Bug {
-    pub(crate) fn named(name: &str) -> Self {
-        BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
-    }
-
     /// Returns the waiter to queue for the next sync.
     pub(crate) fn before_wait(self, waiter: Waiter) -> Waiter {
         match (self, waiter) {

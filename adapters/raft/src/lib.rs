@@ -60,8 +60,6 @@ mod tests;
 mod view;
 mod workload;
 
-pub use bugs::{BUGS, Bug};
-
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
@@ -126,7 +124,7 @@ pub fn raft() -> Target {
         "raft of tikv: a replicated key-value service on its log, with snapshots and changes of membership",
     )
     .setting(Setting::integer("nodes", 3, 7, 3, "nodes in the cluster: 3, 5 or 7"))
-    .bugs(&BUGS.map(|(_, name, sentence)| (name, sentence)))
+    .bugs(&bugs::BUGS.map(|(_, name, sentence)| (name, sentence)))
     .specification(Named::KeyValue)
     .properties(&node::PROPERTIES)
     .properties(&[("reads-never-stale", "A read sees every write that was acknowledged before it began.")])
