@@ -1,11 +1,10 @@
 //! Converts the crate's messages to the model's.
 
-use crate::compat;
 use crate::value::Value;
 use misrule_models::sequence_paxos::{Ballot, LogSync, Message, Sequence};
 use omnipaxos::ballot_leader_election;
 use omnipaxos::messages::sequence_paxos::PaxosMsg;
-use omnipaxos::util::SequenceNumber;
+use omnipaxos::util::{self, SequenceNumber};
 
 /// Unused buffers for entries, kept to avoid allocations.
 #[derive(Debug, Default)]
@@ -16,6 +15,10 @@ impl BufferPool {
         let mut space = self.0.pop().unwrap_or_default();
         space.extend(entries.iter().map(|entry| entry.0));
         space
+    }
+
+    fn sync(&mut self, sync: &util::LogSync<Value>) -> LogSync {
+        LogSync { at: sync.sync_idx as u32, entries: self.copy(&sync.suffix) }
     }
 
     /// Takes back the buffer of a message.
@@ -36,55 +39,41 @@ fn sequence(number: SequenceNumber) -> Sequence {
     Sequence { session: number.session as u32, counter: number.counter as u32 }
 }
 
-fn short(index: compat::Index) -> u32 {
-    compat::index(index) as u32
-}
-
 /// Converts a message. Returns `None` for compaction and stop signs, which the model lacks.
 pub(crate) fn to_model(message: &PaxosMsg<Value>, spare: &mut BufferPool) -> Option<Message> {
     Some(match message {
         PaxosMsg::Prepare(m) => Message::Prepare {
             n: ballot(m.n),
             accepted_round: ballot(m.n_accepted),
-            accepted: short(m.accepted_idx),
-            decided: short(m.decided_idx),
+            accepted: m.accepted_idx as u32,
+            decided: m.decided_idx as u32,
         },
         PaxosMsg::Promise(m) => Message::Promise {
             n: ballot(m.n),
             accepted_round: ballot(m.n_accepted),
-            accepted: short(m.accepted_idx),
-            decided: short(m.decided_idx),
-            sync: compat::promise_sync(m)
-                .map(|(at, entries)| LogSync { at: at as u32, entries: spare.copy(entries) }),
+            accepted: m.accepted_idx as u32,
+            decided: m.decided_idx as u32,
+            sync: m.log_sync.as_ref().map(|sync| spare.sync(sync)),
         },
-        PaxosMsg::AcceptSync(m) => {
-            let (at, entries) = compat::accept_sync(m);
-            Message::AcceptSync {
-                n: ballot(m.n),
-                sequence: sequence(m.seq_num),
-                decided: short(m.decided_idx),
-                sync: LogSync { at: at as u32, entries: spare.copy(entries) },
-            }
-        }
+        PaxosMsg::AcceptSync(m) => Message::AcceptSync {
+            n: ballot(m.n),
+            sequence: sequence(m.seq_num),
+            decided: m.decided_idx as u32,
+            sync: spare.sync(&m.log_sync),
+        },
         PaxosMsg::AcceptDecide(m) => Message::AcceptDecide {
             n: ballot(m.n),
             sequence: sequence(m.seq_num),
-            decided: short(m.decided_idx),
+            decided: m.decided_idx as u32,
             entries: spare.copy(&m.entries),
         },
-        PaxosMsg::Accepted(m) => Message::Accepted { n: ballot(m.n), accepted: short(m.accepted_idx) },
+        PaxosMsg::Accepted(m) => Message::Accepted { n: ballot(m.n), accepted: m.accepted_idx as u32 },
         PaxosMsg::Decide(m) => {
-            Message::Decide { n: ballot(m.n), sequence: sequence(m.seq_num), decided: short(m.decided_idx) }
+            Message::Decide { n: ballot(m.n), sequence: sequence(m.seq_num), decided: m.decided_idx as u32 }
         }
         PaxosMsg::ProposalForward(entries) => Message::ProposalForward { entries: spare.copy(entries) },
+        PaxosMsg::PrepareReq(m) => Message::PrepareReq { n: ballot(m.n) },
+        PaxosMsg::NotAccepted(m) => Message::NotAccepted { n: ballot(m.n) },
         PaxosMsg::Compaction(_) | PaxosMsg::AcceptStopSign(_) | PaxosMsg::ForwardStopSign(_) => return None,
-        other => {
-            let n = ballot(compat::asked_ballot(other)?);
-            if matches!(other, PaxosMsg::PrepareReq { .. }) {
-                Message::PrepareReq { n }
-            } else {
-                Message::NotAccepted { n }
-            }
-        }
     })
 }

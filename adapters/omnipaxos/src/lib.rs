@@ -8,7 +8,7 @@
 //! The model [`sequence_paxos`](misrule_models::sequence_paxos) follows every step, with no deviation, under
 //! every contract, unless batches or one of the optional features are on.
 //! Over links that lose order its properties break at the step where a checker
-//! fails: the protocol does not survive such links. Releases before 0.2.3 have no model.
+//! fails: the protocol does not survive such links.
 //!
 //! If the liveness phase leaves some servers down, it expects progress of a majority, not of each running
 //! server. A server that has promised the ballot of an absent server answers `NotAccepted` to every leader
@@ -36,7 +36,6 @@
 //! ```
 
 mod bugs;
-mod compat;
 mod convert;
 mod election;
 mod image;
@@ -83,7 +82,7 @@ const OPTIONAL: [(&str, &str); 4] = [
 
 /// The model compares the messages of each step. In a batch the crate hides them, and merges some.
 fn is_modeled(settings: &Settings) -> bool {
-    compat::MODELED && !Batches::are_on(settings) && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
+    !Batches::are_on(settings) && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
 }
 
 /// The target `omnipaxos`.
@@ -108,8 +107,8 @@ pub fn omnipaxos() -> Target {
         } else {
             checker.majority_recovers(policy)
         };
-        if let Some(model) = mapping::model(setup).filter(|_| is_modeled(&setup.settings)) {
-            checker = checker.follows(setup, model, mapping::Steps::new(setup))?;
+        if is_modeled(&setup.settings) {
+            checker = checker.follows(setup, mapping::model(setup), mapping::Steps::new(setup))?;
         }
         Ok((Omnipaxos::new(setup), checker))
     })

@@ -34,9 +34,7 @@ impl Wire {
     pub(crate) fn unpack(self) -> Message<Value> {
         match self {
             Self::Heartbeat(message) => Message::BLE(message),
-            Self::Paxos(message) => {
-                Message::SequencePaxos(Rc::try_unwrap(message).unwrap_or_else(|shared| (*shared).clone()))
-            }
+            Self::Paxos(message) => Message::SequencePaxos(Rc::unwrap_or_clone(message)),
         }
     }
 

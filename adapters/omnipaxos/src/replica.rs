@@ -2,7 +2,6 @@
 //! has the vote, and decided entries are committed. Each write syncs the disk before it returns, so memory
 //! and disk always agree.
 
-use crate::compat;
 use crate::message::Wire;
 use crate::system::{Omnipaxos, Role, View};
 use misrule_checks::{Durable, Entry, Facts, Promise, Replica, Replicated};
@@ -53,7 +52,7 @@ impl Replicated for Omnipaxos {
     }
 
     fn facts(&self, message: &Wire) -> Facts {
-        let number = |index| Some(compat::index(index) as u64);
+        let number = |index: usize| Some(index as u64);
         let (ballot, index, promise) = match message {
             Wire::Heartbeat(message) => match &message.msg {
                 HeartbeatMsg::Request(_) => (None, None, Promise::Nothing),
@@ -63,18 +62,19 @@ impl Replicated for Omnipaxos {
                 PaxosMsg::Prepare(m) => (Some(m.n), number(m.accepted_idx), Promise::Term),
                 PaxosMsg::Promise(m) => (Some(m.n), number(m.accepted_idx), Promise::Vote),
                 PaxosMsg::AcceptSync(m) => {
-                    let (from, entries) = compat::accept_sync(m);
-                    (Some(m.n), Some((from + entries.len()) as u64), Promise::Nothing)
+                    (Some(m.n), number(m.log_sync.sync_idx + m.log_sync.suffix.len()), Promise::Nothing)
                 }
                 PaxosMsg::AcceptDecide(m) => (Some(m.n), number(m.decided_idx), Promise::Nothing),
                 PaxosMsg::Accepted(m) => {
-                    let stored = compat::index(m.accepted_idx) as u64;
+                    let stored = m.accepted_idx as u64;
                     (Some(m.n), Some(stored), Promise::Stored(stored))
                 }
                 PaxosMsg::Decide(m) => (Some(m.n), number(m.decided_idx), Promise::Nothing),
                 PaxosMsg::Compaction(Compaction::Trim(to)) => (None, number(*to), Promise::Nothing),
-                // The sender's own promise, or no ballot.
-                other => (compat::asked_ballot(other), None, Promise::Term),
+                // These two carry the sender's own promise.
+                PaxosMsg::PrepareReq(m) => (Some(m.n), None, Promise::Term),
+                PaxosMsg::NotAccepted(m) => (Some(m.n), None, Promise::Term),
+                _ => (None, None, Promise::Term),
             },
         };
         Facts { term: ballot.map(rank), index, heartbeat: message.kind().is_heartbeat(), promise }

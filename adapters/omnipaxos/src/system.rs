@@ -1,7 +1,6 @@
 //! omnipaxos as a system of the world: the public interface, driven as a user would.
 
 use crate::bugs::Bug;
-use crate::compat;
 use crate::election::Election;
 use crate::image::{BallotWrite, Image, SharedImage};
 use crate::message::{KINDS, Kind, Wire};
@@ -102,6 +101,8 @@ impl Omnipaxos {
             resend_message_tick_timeout: u64::from(self.resend),
             buffer_size: BUFFER_SIZE,
             batch_size: self.batch,
+            flush_batch_tick_timeout: FLUSH_TICKS,
+            custom_logger: Some(crate::logger::shared()),
             ..ServerConfig::default()
         };
         OmniPaxosConfig {
@@ -110,7 +111,7 @@ impl Omnipaxos {
                 nodes: (1..=u64::from(self.vocabulary.nodes)).collect(),
                 flexible_quorum: self.flexible,
             },
-            server_config: compat::finish(server, FLUSH_TICKS),
+            server_config: server,
         }
     }
 }
@@ -182,7 +183,7 @@ impl Node {
 
     /// Sends the server's outgoing messages, and updates its role.
     fn settle(&mut self, cx: &mut Context<Wire>) {
-        compat::take_messages(&mut self.paxos, &mut self.outgoing);
+        self.paxos.take_outgoing_messages(&mut self.outgoing);
         self.update_role();
         if self.outgoing.is_empty() {
             return;
@@ -291,7 +292,7 @@ impl System for Omnipaxos {
         }
         out.role = node.role;
         out.tick = node.tick;
-        out.accepting = compat::accepting(&node.paxos);
+        out.accepting = node.paxos.get_current_leader().is_some_and(|(_, accepting)| accepting);
     }
 
     fn kind(&self, message: &Self::Message) -> u8 {

@@ -10,7 +10,6 @@
 //! | [`LINKS`] | messages on links are not in an open model; a delivery carries its contents |
 //! | [`QUIET_TICK`] | no election, and neither clock is due |
 
-use crate::compat;
 use crate::convert::{BufferPool, ballot, to_model};
 use crate::message::Wire;
 use crate::system::{APPEND, FLUSH_TICKS, Omnipaxos, RECONNECTED, Role, View};
@@ -25,13 +24,13 @@ const TRIMMING: &str = "trimming";
 const LINKS: &str = "what happens to links and to messages on them";
 const QUIET_TICK: &str = "a tick in which nothing is due";
 
-/// The model of the cluster that the setup describes; `None` where the release is not modeled.
-pub(crate) fn model(setup: &Setup) -> Option<SequencePaxos> {
+/// The model of the cluster that the setup describes.
+pub(crate) fn model(setup: &Setup) -> SequencePaxos {
     let batch = setup.settings.integer("batch") as u32;
     let model =
         SequencePaxos::open(setup.settings.integer("nodes") as NodeId, Rules { batch, ..Rules::crate_0_2() });
     let ordered = setup.contract.order == LinkOrder::Fifo && !setup.contract.duplication;
-    compat::MODELED.then(|| if ordered { model } else { model.over_unordered_links() })
+    if ordered { model } else { model.over_unordered_links() }
 }
 
 /// What the model must have sent in the step.

@@ -14,7 +14,7 @@ fn setup(contract: &str) -> Setup {
 /// What the first violation is when the target runs over ordered links with this model behind it.
 fn first_violation(rules: Option<Rules>, conformance: bool) -> Option<Violation> {
     let setup = setup("fifo");
-    let model = rules.map_or_else(|| model(&setup).unwrap(), |rules| SequencePaxos::open(3, rules));
+    let model = rules.map_or_else(|| model(&setup), |rules| SequencePaxos::open(3, rules));
     let checker = Replication::new(&setup).unwrap().follows(&setup, model, Steps::new(&setup)).unwrap();
     let mut world = World::new(Omnipaxos::new(&setup), checker, setup.contract);
     let (mut rng, mut report) = (Rng::new(1), Report::default());
