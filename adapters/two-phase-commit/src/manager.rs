@@ -11,11 +11,6 @@ use misrule_world::{Context, DiskError, Input, NodeId};
 /// How often `heuristic-abort-in-doubt` asks in vain.
 const ASKED_MAX: u8 = 5;
 
-/// Boots a manager.
-pub(crate) fn boot(node: &Node, cx: &mut Context<Message>) {
-    arm(node, cx);
-}
-
 /// Handles an input of a manager.
 pub(crate) fn handle(
     node: &mut Node,
@@ -136,7 +131,7 @@ fn flush(node: &mut Node, cx: &mut Context<Message>) -> Result<(), DiskError> {
 }
 
 /// Sets the timer and enables the local step that the state calls for.
-fn arm(node: &Node, cx: &mut Context<Message>) {
+pub(crate) fn arm(node: &Node, cx: &mut Context<Message>) {
     if node.lanes().iter().any(waits) {
         cx.set_timer(ASK_OUTCOME);
     } else {

@@ -53,7 +53,7 @@ impl System for TwoPhaseCommit {
         if cx.me() == COORDINATOR {
             coordinator::boot(&mut node, cx)?;
         } else {
-            manager::boot(&node, cx);
+            manager::arm(&node, cx);
         }
         Ok(node)
     }

@@ -103,16 +103,16 @@ pub fn check<S: Specification>(
     let mut checked =
         Checked { verdict: Verdict::Pass, partitions, steps: 0, orders: Vec::new(), explanation: None };
     if order == Order::RealTime {
-        for Object { items, positions } in &objects {
-            checked.add(real_time(specification, history, items, positions, &mut budget));
+        for object in &objects {
+            checked.add(real_time(specification, history, object, &mut budget));
             if checked.verdict == Verdict::Fail {
                 break;
             }
         }
     } else if let Some(order) = linearization(specification, &objects, &mut budget) {
         checked.orders.extend((partitions > 0).then_some(order));
-    } else if let [Object { items, positions }] = objects.as_slice() {
-        checked.add(per_client(specification, history, items, positions, &mut budget));
+    } else if let [object] = objects.as_slice() {
+        checked.add(per_client(specification, history, object, &mut budget));
     } else {
         let whole = Whole(specification);
         let mut all = Object::default();
@@ -121,7 +121,7 @@ pub fn check<S: Specification>(
                 all.push(at, operation, call);
             }
         }
-        checked.add(per_client(&whole, history, &all.items, &all.positions, &mut budget));
+        checked.add(per_client(&whole, history, &all, &mut budget));
     }
     if checked.verdict != Verdict::Pass {
         checked.orders.clear();
@@ -220,52 +220,54 @@ fn linearization<S: Specification>(
 fn real_time<S: Specification>(
     specification: &S,
     history: &History,
-    items: &[Item<S::Call>],
-    positions: &[usize],
+    object: &Object<S::Call>,
     budget: &mut Budget<'_>,
 ) -> Part {
+    let items = &object.items;
     let (longest, stuck) = match specification.search(items, budget) {
-        Found::Order(order) => return Part::Pass(in_history(&order, positions)),
+        Found::Order(order) => return Part::Pass(in_history(&order, &object.positions)),
         Found::Unknown => return Part::Unknown,
         Found::Nothing { longest, stuck } => (longest, stuck),
     };
     let (order, misplaced) =
         longest_valid_prefix(specification, items, stuck, budget).unwrap_or((longest, stuck));
-    let before = items[misplaced].invoked;
-    let earlier = |at: usize| items[at].returned.is_some_and(|returned| returned < before);
-    let allowed = allowed(specification, items, &order, misplaced, first_position_after(&order, &earlier));
-    let key = specification.partition(&history.operations()[positions[misplaced]]).cloned();
-    Part::Fail(Explanation {
-        key,
-        order: in_history(&order, positions),
-        misplaced: positions[misplaced],
-        allowed,
-    })
+    let earlier = |at: usize| items[at].returned.is_some_and(|returned| returned < items[misplaced].invoked);
+    failed(specification, history, object, &order, misplaced, &earlier)
 }
 
 fn per_client<S: Specification>(
     specification: &S,
     history: &History,
-    items: &[Item<S::Call>],
-    positions: &[usize],
+    object: &Object<S::Call>,
     budget: &mut Budget<'_>,
 ) -> Part {
+    let items = &object.items;
     match search::per_client(&Plain(specification), items, budget) {
-        Found::Order(order) => Part::Pass(in_history(&order, positions)),
+        Found::Order(order) => Part::Pass(in_history(&order, &object.positions)),
         Found::Unknown => Part::Unknown,
         Found::Nothing { longest, stuck } => {
             let same = |at: usize| items[at].process == items[stuck].process;
-            let allowed =
-                allowed(specification, items, &longest, stuck, first_position_after(&longest, &same));
-            let key = specification.partition(&history.operations()[positions[stuck]]).cloned();
-            Part::Fail(Explanation {
-                key,
-                order: in_history(&longest, positions),
-                misplaced: positions[stuck],
-                allowed,
-            })
+            failed(specification, history, object, &longest, stuck, &same)
         }
     }
+}
+
+/// Explains why the misplaced item fits nowhere in `order` after those that must come before it.
+fn failed<S: Specification>(
+    specification: &S,
+    history: &History,
+    Object { items, positions }: &Object<S::Call>,
+    order: &[usize],
+    misplaced: usize,
+    comes_before: &dyn Fn(usize) -> bool,
+) -> Part {
+    let first = order.iter().rposition(|at| comes_before(*at)).map_or(0, |at| at + 1);
+    Part::Fail(Explanation {
+        key: specification.partition(&history.operations()[positions[misplaced]]).cloned(),
+        order: in_history(order, positions),
+        misplaced: positions[misplaced],
+        allowed: allowed(specification, items, order, misplaced, first),
+    })
 }
 
 /// Finds the first response that is not linearizable, and a valid order of all operations that returned
@@ -306,11 +308,6 @@ fn longest_valid_prefix<S: Specification>(
         }
     }
     answers.get(low).map(|(_, misplaced)| (best, *misplaced as usize))
-}
-
-/// The first position in `order` after all items that must precede the misplaced one.
-fn first_position_after(order: &[usize], comes_before: &dyn Fn(usize) -> bool) -> usize {
-    order.iter().rposition(|at| comes_before(*at)).map_or(0, |at| at + 1)
 }
 
 /// The responses that the misplaced operation could have had at each position of `order`, from `first` on.

@@ -3,7 +3,7 @@
 use crate::{Entry, Facts, LENSES_AT_MODEL, Replica, Replicated, Replication, replicated};
 use misrule_history::specifications::Cell;
 use misrule_models::presets::{Delivered, LastDelivery};
-use misrule_models::{Event, Key, LogRelation, Model, NodeId, Property, Refusal, Replicas, Step, fields};
+use misrule_models::{Event, Key, LogRelation, Model, NodeId, Refusal, Replicas, Step, fields};
 use misrule_world::histories::Linearizable;
 use misrule_world::{
     Answer, Argument, BootError, Choice, Context, Input, Mapping, Operation, Report, Rng, Run, Seen, Setup,
@@ -99,12 +99,6 @@ impl Model for Counting {
         }
         state.writes[node] = count;
         Step::Taken
-    }
-
-    fn enabled(&self, _: &Counts, _: &mut Vec<(usize, u64)>) {}
-
-    fn properties(&self) -> &'static [Property<Self>] {
-        &[]
     }
 }
 
