@@ -3,7 +3,9 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use misrule_world::{Choice, Enabled, Keep, NO_CLIENT, Report, Rng, Run, TraceHash, Violation, Watch};
+use misrule_world::{
+    Argument, Choice, Enabled, Keep, NO_CLIENT, Report, Rng, Run, TraceHash, Violation, Watch,
+};
 
 const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
 
@@ -18,6 +20,8 @@ const BALLAST: u8 = 23;
 const FAIL_LOCK: u8 = 25;
 const UNDO_BALLAST: u8 = 26;
 
+const POWER_CYCLE: [Choice; 2] = [Choice::Crash { node: 0, keep: Keep::NONE }, Choice::Restart { node: 0 }];
+
 fn open(given: &[(&str, &str)], contract: &str) -> Box<dyn Run> {
     let target = misrule_redb::redb();
     target.open(&target.setup(given, contract, &target.lenses).unwrap()).unwrap()
@@ -27,19 +31,30 @@ fn request(operation: u8, argument: u32) -> Choice {
     Choice::Request { node: 0, operation, client: NO_CLIENT, argument }
 }
 
+/// Runs an execution of these choices, of which none may fail. Returns the trace of each.
+#[track_caller]
+fn play(run: &mut dyn Run, choices: &[Choice]) -> Vec<String> {
+    let mut report = Report::default();
+    run.reset(1, Watch { trace: true, ..QUIET }, &mut report);
+    let step = |choice: &Choice| {
+        run.step(*choice, &mut report);
+        assert_eq!(report.violation, None, "{choice:?} in {choices:?}");
+        format!("{:?}", report.trace.take())
+    };
+    choices.iter().map(step).collect()
+}
+
 /// A request, with the weights of the workload.
 fn work(enabled: &Enabled, rng: &mut Rng) -> Choice {
     let mut at = rng.below(enabled.operations.iter().map(|(weight, _)| u32::from(*weight)).sum());
     for (operation, (weight, argument)) in (0..).zip(&enabled.operations) {
         if at < u32::from(*weight) {
-            return request(
-                operation,
-                match argument {
-                    misrule_world::Argument::Below(bound) => rng.below(*bound),
-                    misrule_world::Argument::Fresh => enabled.fresh,
-                    _ => 0,
-                },
-            );
+            let argument = match argument {
+                Argument::Below(bound) => rng.below(*bound),
+                Argument::Fresh => enabled.fresh,
+                _ => 0,
+            };
+            return request(operation, argument);
         }
         at -= u32::from(*weight);
     }
@@ -259,14 +274,12 @@ fn rare_calls_survive_crashes() {
 #[test]
 fn the_large_table_is_committed_and_leaves_nothing() {
     let mut run = open(&[("rare-calls", "on"), ("cache", "1024")], "");
-    let mut report = Report::default();
     for operation in [BALLAST, UNDO_BALLAST] {
-        run.reset(1, Watch { trace: true, ..QUIET }, &mut report);
-        for (operation, answer) in [(operation, "Committed"), (CHECK, "Checked(true)")] {
-            run.step(request(operation, 0), &mut report);
-            let trace = format!("{:?}", report.trace.take());
-            assert!(report.violation.is_none() && trace.contains(answer), "{operation}: {trace}");
-        }
+        let trace = play(&mut *run, &[request(operation, 0), request(CHECK, 0)]);
+        assert!(
+            trace[0].contains("Committed") && trace[1].contains("Checked(true)"),
+            "{operation}: {trace:?}"
+        );
     }
 }
 
@@ -276,14 +289,9 @@ fn an_error_of_the_disk_in_any_request_is_no_failure() {
     for (cache, outcome) in [("0", ReadError), ("1024", WriteError)] {
         let settings = [("rare-calls", "on"), ("create", "on"), ("recreate", "on"), ("cache", cache)];
         let mut run = open(&settings, "media=read-error+write-error");
-        let mut report = Report::default();
         let error = Choice::Disk { node: 0, outcome, at: 1 };
         for operation in 0..run.about().vocabulary.operations.len() as u8 {
-            run.reset(1, QUIET, &mut report);
-            for choice in [request(COMMIT, 0), error, request(operation, 0), request(REOPEN, 0)] {
-                run.step(choice, &mut report);
-                assert_eq!(report.violation, None, "{outcome:?} in operation {operation}");
-            }
+            play(&mut *run, &[request(COMMIT, 0), error, request(operation, 0), request(REOPEN, 0)]);
         }
     }
 }
@@ -306,30 +314,17 @@ fn only_all_rare_calls_hit_the_known_bug_of_a_panic() {
 /// file.
 #[test]
 fn a_writer_is_killed_at_each_call_of_a_commit_and_then_another() {
-    let watch = Watch { trace: true, ..QUIET };
     for (peer, reads) in [("reader", vec![PEER]), ("writer", vec![PEER, 8, PEER])] {
         let mut run = open(&[("peer", peer)], "");
-        let mut report = Report::default();
         let mut traces = Vec::new();
         for (first, second) in (0..8).flat_map(|first| (0..8).map(move |second| (first, second))) {
-            run.reset(1, watch, &mut report);
             let mut choices = vec![request(0, 1), request(COMMIT, 0)];
             choices.extend(reads.iter().map(|operation| request(*operation, 0)));
             choices.extend([request(0, 2), request(KILL, first), request(COMMIT, 0)]);
-            choices.extend([
-                request(KILL, second),
-                request(COMMIT, 0),
-                request(COMMIT, 0),
-                request(END_READ, 0),
-            ]);
-            choices.extend([Choice::Crash { node: 0, keep: Keep::NONE }, Choice::Restart { node: 0 }]);
-            let mut trace = Vec::new();
-            for choice in choices {
-                run.step(choice, &mut report);
-                assert_eq!(report.violation, None, "{peer}: killed after {first} calls, then {second}");
-                trace.push(format!("{:?}", report.trace.take()));
-            }
-            traces.push(trace.concat());
+            choices.extend([request(KILL, second), request(COMMIT, 0), request(COMMIT, 0)]);
+            choices.push(request(END_READ, 0));
+            choices.extend(POWER_CYCLE);
+            traces.push(play(&mut *run, &choices).concat());
         }
         for answer in ["Unsure", "is killed"] {
             let count = traces.iter().filter(|trace| trace.contains(answer)).count();
@@ -343,19 +338,13 @@ fn a_writer_is_killed_at_each_call_of_a_commit_and_then_another() {
 fn commits_go_on_after_each_refused_lock_of_an_integrity_check() {
     for peer in ["reader", "writer"] {
         let mut run = open(&[("peer", peer), ("rare-calls", "on")], "");
-        let mut report = Report::default();
         let mut refused = 0;
         for locks in 0..8 {
-            run.reset(1, Watch { trace: true, ..QUIET }, &mut report);
             let mut choices = vec![request(0, 1), request(COMMIT, 0), request(FAIL_LOCK, locks)];
             choices.extend([request(CHECK, 0), request(0, 2), request(0, 3), request(COMMIT, 0)]);
-            choices.extend([Choice::Crash { node: 0, keep: Keep::NONE }, Choice::Restart { node: 0 }]);
-            for choice in choices {
-                run.step(choice, &mut report);
-                assert_eq!(report.violation, None, "{peer}: refused after {locks} locks");
-                let trace = format!("{:?}", report.trace.take());
-                refused += u32::from(choice == request(CHECK, 0) && trace.contains("gets no lock"));
-            }
+            choices.extend(POWER_CYCLE);
+            let check = &play(&mut *run, &choices)[3];
+            refused += u32::from(check.contains("gets no lock"));
         }
         assert!(refused >= 3, "{peer}: {refused} checks were refused a lock");
     }
@@ -364,21 +353,9 @@ fn commits_go_on_after_each_refused_lock_of_an_integrity_check() {
 #[test]
 fn a_commit_survives_whichever_sync_of_the_creation_fails() {
     let mut run = open(&[("create", "on"), ("recreate", "on")], "fsync-keeps");
-    let mut report = Report::default();
     for at in 1..=4 {
-        run.reset(1, QUIET, &mut report);
-        let choices = [
-            Choice::Disk { node: 0, outcome: misrule_world::DiskOutcome::SyncFails, at },
-            request(0, 1),
-            request(REOPEN, 0),
-            request(0, 2),
-            request(COMMIT, 0),
-            Choice::Crash { node: 0, keep: Keep::NONE },
-            Choice::Restart { node: 0 },
-        ];
-        for choice in choices {
-            run.step(choice, &mut report);
-            assert_eq!(report.violation, None, "sync {at}");
-        }
+        let fails = Choice::Disk { node: 0, outcome: misrule_world::DiskOutcome::SyncFails, at };
+        let choices = [fails, request(0, 1), request(REOPEN, 0), request(0, 2), request(COMMIT, 0)];
+        play(&mut *run, &[&choices[..], &POWER_CYCLE].concat());
     }
 }

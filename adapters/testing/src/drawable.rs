@@ -56,12 +56,8 @@ pub fn assert_drawable(target: &Target) {
 
 fn schedules(path: &Path) -> Vec<PathBuf> {
     if path.is_file() || path.ends_with("target") {
-        return path
-            .extension()
-            .filter(|it| *it == "schedule")
-            .map(|_| path.to_owned())
-            .into_iter()
-            .collect();
+        let is_schedule = path.extension().is_some_and(|it| it == "schedule");
+        return Vec::from_iter(is_schedule.then(|| path.to_owned()));
     }
     let entries = std::fs::read_dir(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     entries.flatten().flat_map(|entry| schedules(&entry.path())).collect()

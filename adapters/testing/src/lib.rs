@@ -1,8 +1,10 @@
 //! What the tests of the adapters share: [`open`] opens a target, a [`Driver`] runs drawn executions, and
 //! [`campaign`] runs the search.
 
+mod assertions;
 mod drawable;
 
+pub use assertions::*;
 pub use drawable::assert_drawable;
 
 use misrule_engine::ChoiceGenerator;

@@ -1,28 +1,38 @@
 //! Campaigns: silent without a bug under every honest disk, loud with each bug under the weakest disk that
 //! permits it.
 
-use crate::campaigns::{options, run, setup};
-use misrule_engine::check;
-use misrule_kv::{BUGS, kv};
+use crate::common::honest_disks;
+use misrule_engine::Budget;
+use misrule_kv::kv;
 use misrule_search::{Options, RecoveryWhen};
-use misrule_world::{ChoiceKind, DiskOutcome, DiskPreset, FaultProfile};
+use misrule_testing::{assert_deterministic, assert_each_bug_is_tested, first_violation, fuzz};
+use misrule_world::{ChoiceKind, DiskOutcome, FaultProfile};
 
 const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "durable@impl"];
+
+/// All faults, heavily, for so many steps.
+pub(crate) fn options(guidance: &str, steps: u64) -> Options {
+    Options {
+        guidance: guidance.to_owned(),
+        faults: FaultProfile::Heavy,
+        stop_after_steps: Some(steps),
+        minimize: Budget { stop_after_steps: 100_000, stop_after_executions: 2_000 },
+        ..Options::default()
+    }
+}
 
 #[test]
 #[ignore = "slow"]
 fn nightly_nothing_is_found_without_a_bug() {
-    let presets = DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk);
-    for (preset, disk) in presets {
+    for (preset, disk) in honest_disks() {
         for (guidance, given) in
             [("random", [].as_slice()), ("frontier", &[("nodes", "5"), ("snapshot-every", "2")])]
         {
             // Calls that were given up stay open for ever, and each may take effect at any later time: what
             // long executions show of clients cannot always be decided.
             let options = Options { steps_max: 3_000, ..options(guidance, 100_000) };
-            let outcome = run(&setup(given, disk, &LENSES), &options);
-            let found = outcome.failures.first().map(|failure| &failure.violation);
-            assert_eq!(found, None, "{disk} {guidance}");
+            let outcome = fuzz(&kv(), given, disk, &LENSES, &options);
+            assert_eq!(first_violation(&outcome), None, "{disk} {guidance}");
             let summary = &outcome.summary;
             let met = |kind: ChoiceKind| summary.choices[kind as usize].applied;
             assert!(met(ChoiceKind::Crash) > 100, "{disk} {guidance}");
@@ -41,8 +51,8 @@ fn nightly_nothing_is_found_without_a_bug() {
 #[ignore = "slow"]
 fn reported_errors_are_survived() {
     let media = "fsyncgate,media=write-error+no-space+short-write+read-error+short-read,media-budget=200";
-    let outcome = run(&setup(&[], media, &[]), &options("random", 200_000));
-    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+    let outcome = fuzz(&kv(), &[], media, &[], &options("random", 200_000));
+    assert_eq!(first_violation(&outcome), None);
     assert!(outcome.summary.choices[ChoiceKind::Disk as usize].applied > 500);
 }
 
@@ -50,7 +60,7 @@ fn reported_errors_are_survived() {
 #[test]
 #[ignore = "slow"]
 fn a_disk_that_lies_is_found_out() {
-    let outcome = run(&setup(&[], "lying-disk", &[]), &options("random", 500_000));
+    let outcome = fuzz(&kv(), &[], "lying-disk", &[], &options("random", 500_000));
     assert_eq!(outcome.failures.len(), 1);
 }
 
@@ -60,8 +70,8 @@ fn a_disk_that_lies_is_found_out() {
 fn every_recovery_makes_progress() {
     for disk in ["posix-min", "fsyncgate", "posix-min,clock=within-10%,delay=5"] {
         let options = Options { recovery: RecoveryWhen::Always, ..options("random", 50_000) };
-        let outcome = run(&setup(&[], disk, &[]), &options);
-        assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None, "{disk}");
+        let outcome = fuzz(&kv(), &[], disk, &[], &options);
+        assert_eq!(first_violation(&outcome), None, "{disk}");
         let recovery = &outcome.summary.recovery;
         assert!(recovery.progressed > 50 && recovery.stalled == 0, "{disk}: {recovery:?}");
     }
@@ -71,44 +81,32 @@ fn every_recovery_makes_progress() {
 #[ignore = "slow"]
 fn nightly_large_values_do_not_count_as_a_disk_that_keeps_growing() {
     let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 100_000) };
-    let outcome = run(&setup(&[("value", "8192"), ("snapshot-every", "1000")], "tcp", &[]), &options);
-    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+    let outcome = fuzz(&kv(), &[("value", "8192"), ("snapshot-every", "1000")], "tcp", &[], &options);
+    assert_eq!(first_violation(&outcome), None);
 }
+
+/// How a node that has lost synced state shows.
+const FORGETS: &[&str] = &["restart-forgets-nothing", "restart-keeps-committed", "disk-readable"];
 
 /// For each bug the weakest disk that permits it, in how many steps it is found at most, and what may be
 /// wrong first.
 const FOUND: [(&str, &str, u64, &[&str]); 11] = [
     ("ack-before-sync", "explicit-sync", 500_000, &["promises-are-durable"]),
-    (
-        "no-dir-sync",
-        "explicit-sync",
-        500_000,
-        &["restart-forgets-nothing", "restart-keeps-committed", "disk-readable"],
-    ),
+    ("no-dir-sync", "explicit-sync", 500_000, FORGETS),
     ("rename-before-data", "explicit-sync", 500_000, &["disk-readable"]),
     ("vote-not-durable", "explicit-sync", 500_000, &["promises-are-durable"]),
     ("torn-tail", "torn-prefix", 500_000, &["logs-match", "disk-readable"]),
     ("prefix-order", "reorder-writes", 20_000_000, &["disk-readable"]),
     ("atomic-multi-block", "posix-min", 3_000_000, &["logs-match", "disk-readable"]),
-    (
-        "sync-error-ignored",
-        "fsync-keeps",
-        1_000_000,
-        &["restart-forgets-nothing", "restart-keeps-committed", "disk-readable"],
-    ),
+    ("sync-error-ignored", "fsync-keeps", 1_000_000, FORGETS),
     ("no-reelection", "explicit-sync", 1_000_000, &["recovers-after-heal"]),
     ("stale-read", "explicit-sync", 500_000, &["linearizable"]),
     ("validated-before-commit", "explicit-sync", 500_000, &["ring-intact"]),
 ];
 
-/// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
 #[test]
 fn no_bug_is_without_a_test() {
-    let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
-    for (_, bug, _) in BUGS {
-        let is_here = FOUND.iter().any(|(found, ..)| *found == bug);
-        assert_ne!(is_here, planted.join(format!("{bug}.schedule")).exists(), "{bug}");
-    }
+    assert_each_bug_is_tested(&kv(), &FOUND.map(|(bug, ..)| bug));
 }
 
 #[test]
@@ -124,7 +122,7 @@ fn nightly_each_bug_is_found() {
             "stale-read" => given.push(("model", "off")),
             _ => {}
         }
-        let outcome = run(&setup(&given, disk, &[]), &options("random", steps));
+        let outcome = fuzz(&kv(), &given, disk, &[], &options("random", steps));
         let found = outcome.failures.first().map(|failure| failure.violation.property.as_str());
         let found = found.unwrap_or_else(|| panic!("{bug} is not found in {steps} steps"));
         assert!(properties.contains(&found), "{bug}: {found}");
@@ -134,11 +132,7 @@ fn nightly_each_bug_is_found() {
 #[test]
 #[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
-    let target = kv();
     for disk in ["posix-min", "no-powersafe-overwrite", "fsyncgate"] {
-        let setup = setup(&[], disk, &LENSES);
-        let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
-        let digest = check(one.as_mut(), other.as_mut(), 1, 20, 500, FaultProfile::Heavy);
-        assert!(digest.is_ok(), "{disk}: {digest:?}");
+        assert_deterministic(&kv(), &[], disk, &LENSES, 500);
     }
 }

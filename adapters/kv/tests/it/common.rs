@@ -1,13 +1,12 @@
 //! What the tests share: the target in a world, with the views of its nodes; every crash of a node.
 
-#![allow(dead_code, unreachable_pub, reason = "each test binary uses a part")]
-#![allow(clippy::unwrap_used, reason = "a module of tests")]
+#![allow(unreachable_pub, clippy::unwrap_used, reason = "a module of tests")]
 
 use misrule_checks::Replication;
 use misrule_kv::{Kv, View, kv, open};
 use misrule_world::{
-    Checker, Choice, Contract, DiskOutcome, Effect, Keep, NodeId, Report, Run, Seen, Settings, Setup,
-    Violation, Watch, World, text,
+    Checker, Choice, Contract, DiskOutcome, DiskPreset, Effect, Keep, NodeId, Report, Run, Seen, Settings,
+    Setup, Violation, Watch, World, text,
 };
 use std::cell::RefCell;
 use std::path::Path;
@@ -28,6 +27,11 @@ impl Checker<Kv> for Views {
     }
 }
 
+/// The disk presets under which a disk keeps its promises, with their names.
+pub fn honest_disks() -> impl Iterator<Item = (DiskPreset, &'static str)> {
+    DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk)
+}
+
 /// The contract with another disk, in blocks of 64 bytes.
 pub fn small_blocks(contract: Contract, disk: &str) -> Contract {
     contract.overridden(disk).unwrap().overridden("block=64").unwrap()
@@ -37,7 +41,7 @@ pub fn small_blocks(contract: Contract, disk: &str) -> Contract {
 pub struct Cluster {
     run: World<Kv, Replication<Kv>>,
     views: Rc<RefCell<Vec<View>>>,
-    pub report: Report,
+    report: Report,
 }
 
 impl Cluster {
@@ -46,10 +50,6 @@ impl Cluster {
         let views = Rc::default();
         let run = World::new(system, checker.with(Views(Rc::clone(&views))), setup.contract);
         Self { run, views, report: Report::default() }
-    }
-
-    pub fn run(&self) -> &dyn Run {
-        &self.run
     }
 
     pub fn view(&self, node: NodeId) -> View {
@@ -69,6 +69,11 @@ impl Cluster {
         self.run.step(choice, &mut self.report);
         assert_eq!(self.report.effect, Effect::Applied, "{choice:?}");
         self.report.violation.take()
+    }
+
+    /// Executes choices up to the first that fails; the message of that failure.
+    fn steps(&mut self, choices: impl IntoIterator<Item = Choice>) -> Option<String> {
+        choices.into_iter().find_map(|choice| self.step(choice)).map(|violation| violation.message)
     }
 }
 
@@ -115,12 +120,7 @@ impl Legal<'_> {
         let agree = |view: &View, index: u64| {
             view.log.digest(index).is_some_and(|digest| recovered.log.digest(index) == Some(digest))
         };
-        let known = |index: u64| {
-            let mut views = self.past.iter().chain(&self.any);
-            views.any(|view| {
-                view.log.digest(index).is_some_and(|digest| recovered.log.digest(index) == Some(digest))
-            })
-        };
+        let known = |index: u64| self.past.iter().chain(&self.any).any(|view| agree(view, index));
         let fits = |view: &View| {
             let promise = recovered.promise == view.promise;
             // The snapshot may be ahead of what had to be durable.
@@ -173,7 +173,7 @@ pub struct Exhaustive<'a> {
     pub each: Vec<(usize, usize, usize)>,
     pub counts: Counts,
     /// The views of the node before each choice, without a crash.
-    past: Vec<View>,
+    past: Rc<[View]>,
 }
 
 /// The node that a choice calls.
@@ -195,18 +195,18 @@ impl<'a> Exhaustive<'a> {
     pub fn new(workload: &'a Workload, node: NodeId) -> Self {
         let setup = workload.setup.clone();
         let (each, counts) = (Vec::new(), Counts::default());
-        Self { workload, setup, node, twice: false, sync_outcomes: false, each, counts, past: Vec::new() }
+        Self { workload, setup, node, twice: false, sync_outcomes: false, each, counts, past: Rc::default() }
     }
 
     /// Goes through every crash of the workload; the first that recovers to a state that is not legal, or
-    /// fails an checker.
+    /// fails a checker.
     pub fn run(&mut self) -> Option<String> {
         let mut cluster = Cluster::new(&self.setup);
-        self.past.clear();
-        for count in 0..=self.workload.choices.len() {
+        let before = |count| {
             self.replay(&mut cluster, count);
-            self.past.push(cluster.view(self.node));
-        }
+            cluster.view(self.node)
+        };
+        self.past = (0..=self.workload.choices.len()).map(before).collect();
         for at in 0..=self.workload.choices.len() {
             let wrong = self.between(&mut cluster, at);
             let wrong = wrong.or_else(|| self.inside(&mut cluster, at));
@@ -243,12 +243,10 @@ impl<'a> Exhaustive<'a> {
         for at in 0.. {
             let crash = |keep| vec![Choice::CrashAt { node, at, keep }, choice];
             self.replay(cluster, count);
-            for choice in crash(Keep::NONE) {
-                if let Some(violation) = cluster.step(choice) {
-                    return Some(violation.message);
-                }
+            if let Some(wrong) = cluster.steps(crash(Keep::NONE)) {
+                return Some(wrong);
             }
-            if cluster.run().enabled().is_up(node) {
+            if cluster.run.enabled().is_up(node) {
                 return None;
             }
             let wrong = self.each_state(cluster, count, &crash, any.clone(), usize::from(at) + 1);
@@ -279,10 +277,8 @@ impl<'a> Exhaustive<'a> {
             let first = [Choice::Disk { node, outcome, at }, choice];
             let crash = |keep| first.into_iter().chain([Choice::Crash { node, keep }]).collect();
             self.replay(cluster, count);
-            for choice in first {
-                if let Some(violation) = cluster.step(choice) {
-                    return Some(violation.message);
-                }
+            if let Some(wrong) = cluster.steps(first) {
+                return Some(wrong);
             }
             let after = cluster.view(node);
             let any = if after.error.is_some() { stopped.clone() } else { vec![after] };
@@ -303,23 +299,10 @@ impl<'a> Exhaustive<'a> {
         any: Vec<View>,
         point: usize,
     ) -> Option<String> {
-        let past = std::mem::take(&mut self.past);
-        let legal = Legal { any, past: &past[..=count] };
-        let wrong = self.each_legal(cluster, count, crash, &legal, point);
-        self.past = past;
-        wrong
-    }
-
-    fn each_legal(
-        &mut self,
-        cluster: &mut Cluster,
-        count: usize,
-        crash: &dyn Fn(Keep) -> Vec<Choice>,
-        legal: &Legal<'_>,
-        point: usize,
-    ) -> Option<String> {
+        let past = Rc::clone(&self.past);
+        let legal = &Legal { any, past: &past[..=count] };
         let node = self.node;
-        let found = cluster.run().crash_states(node, LIMIT);
+        let found = cluster.run.crash_states(node, LIMIT);
         assert!(found.complete, "{} units", found.units);
         self.each.push((point, found.sets, found.states.len()));
         self.counts.points += 1;
@@ -327,22 +310,13 @@ impl<'a> Exhaustive<'a> {
         self.counts.images += found.states.len();
         for state in found.states {
             self.replay(cluster, count);
-            let mut choices = crash(state.keep);
-            choices.push(Choice::Restart { node });
-            for choice in &choices {
-                if let Some(violation) = cluster.step(*choice) {
-                    return Some(format!("keep={}: {}", state.keep, violation.message));
-                }
-            }
-            if let Some(wrong) = legal.refuse(&cluster.view(node)) {
+            let choices = crash(state.keep);
+            let wrong = cluster
+                .steps(choices.iter().copied().chain([Choice::Restart { node }]))
+                .or_else(|| legal.refuse(&cluster.view(node)))
+                .or_else(|| if self.twice { self.again(cluster, count, &choices, legal) } else { None });
+            if let Some(wrong) = wrong {
                 return Some(format!("keep={}: {wrong}", state.keep));
-            }
-            if self.twice {
-                choices.pop();
-                let wrong = self.again(cluster, count, &choices, legal);
-                if wrong.is_some() {
-                    return wrong.map(|wrong| format!("keep={}: {wrong}", state.keep));
-                }
             }
         }
         None
@@ -363,22 +337,18 @@ impl<'a> Exhaustive<'a> {
             for choice in crash.iter().copied().chain(second(Keep::NONE)) {
                 assert_eq!(cluster.step(choice), None);
             }
-            if cluster.run().enabled().is_up(node) {
+            if cluster.run.enabled().is_up(node) {
                 return None;
             }
-            let found = cluster.run().crash_states(node, LIMIT);
+            let found = cluster.run.crash_states(node, LIMIT);
             assert!(found.complete);
             self.counts.points_again += 1;
             self.counts.images_again += found.states.len();
             for state in found.states {
                 self.replay(cluster, count);
                 let last = [Choice::Restart { node }];
-                for choice in crash.iter().copied().chain(second(state.keep)).chain(last) {
-                    if let Some(violation) = cluster.step(choice) {
-                        return Some(format!("again at {at} keep={}: {}", state.keep, violation.message));
-                    }
-                }
-                if let Some(wrong) = legal.refuse(&cluster.view(node)) {
+                let wrong = cluster.steps(crash.iter().copied().chain(second(state.keep)).chain(last));
+                if let Some(wrong) = wrong.or_else(|| legal.refuse(&cluster.view(node))) {
                     return Some(format!("again at {at} keep={}: {wrong}", state.keep));
                 }
             }

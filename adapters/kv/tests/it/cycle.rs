@@ -1,8 +1,11 @@
 //! The cycle workload: what single keys do not show, transactions on a ring of keys do.
 
-use crate::campaigns::{options, run, setup};
+use crate::campaign::options;
+use crate::common::honest_disks;
+use misrule_kv::kv;
 use misrule_search::Options;
-use misrule_world::{DiskPreset, FaultProfile};
+use misrule_testing::{first_violation, fuzz};
+use misrule_world::FaultProfile;
 
 /// Executions of each campaign.
 const EXECUTIONS: u64 = 50;
@@ -10,7 +13,6 @@ const SEEDS: u64 = 20;
 
 /// The violations of a campaign from each seed.
 fn found(given: &[(&str, &str)], faults: FaultProfile) -> Vec<String> {
-    let setup = setup(given, "explicit-sync", &[]);
     let outcomes = (1..=SEEDS).map(|seed| {
         let options = Options {
             seed,
@@ -20,7 +22,7 @@ fn found(given: &[(&str, &str)], faults: FaultProfile) -> Vec<String> {
             stop_after_executions: Some(EXECUTIONS),
             ..options("random", 0)
         };
-        run(&setup, &options).failures
+        fuzz(&kv(), given, "explicit-sync", &[], &options).failures
     });
     outcomes.flatten().map(|failure| failure.violation.property).collect()
 }
@@ -40,12 +42,10 @@ fn transactions_on_a_ring_show_what_single_keys_do_not() {
 #[test]
 #[ignore = "slow"]
 fn nightly_the_ring_stays_whole_without_a_bug() {
-    let presets = DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk);
-    for (_, disk) in presets {
+    for (_, disk) in honest_disks() {
         let given = [("workload", "cycle"), ("keys", "8"), ("snapshot-every", "2")];
-        let outcome = run(&setup(&given, disk, &[]), &options("random", 100_000));
-        let violation = outcome.failures.first().map(|failure| &failure.violation);
-        assert_eq!(violation, None, "{disk}");
+        let outcome = fuzz(&kv(), &given, disk, &[], &options("random", 100_000));
+        assert_eq!(first_violation(&outcome), None, "{disk}");
         let (calls, recovery) = (&outcome.summary.calls, &outcome.summary.recovery);
         // Some transactions came too late, and others did not.
         assert!(calls.failed > 50 && calls.answered > 5 * calls.failed / 4, "{disk}: {calls:?}");
@@ -56,5 +56,5 @@ fn nightly_the_ring_stays_whole_without_a_bug() {
 #[test]
 #[should_panic(expected = "needs keys=4 or more")]
 fn a_ring_that_cannot_break_is_refused() {
-    run(&setup(&[("workload", "cycle")], "explicit-sync", &[]), &options("random", 1));
+    fuzz(&kv(), &[("workload", "cycle")], "explicit-sync", &[], &options("random", 1));
 }

@@ -2,7 +2,6 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use crate::campaigns::setup;
 use misrule_engine::replay;
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order, Verdict, print, read};
@@ -13,7 +12,7 @@ use misrule_world::{ClientEvent, FaultProfile, Schedule, Tail, Watch, histories}
 /// nothing.
 fn seen(seed: u64, faults: FaultProfile) -> History {
     let given = [("clients", "50"), ("keys", "5"), ("history", "off")];
-    let mut run = kv().open(&setup(&given, "posix-min", &[])).unwrap();
+    let mut run = misrule_testing::open(&kv(), &given, "posix-min", &[]);
     let tail = Tail { seed, steps: 40_000, faults };
     let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
     let (mut events, mut asked) = (Vec::new(), 0);

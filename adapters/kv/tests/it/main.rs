@@ -2,7 +2,6 @@
 
 mod allocation;
 mod campaign;
-mod campaigns;
 mod common;
 mod cycle;
 mod history;

@@ -1,14 +1,7 @@
 //! The storage engine alone, exhaustively: every crash state at every disk operation of a small workload
 //! recovers to a legal state; and so does every crash of the start that follows.
 
-use crate::common::{Counts, Exhaustive, Workload, small_blocks, workload};
-use misrule_world::DiskPreset;
-
-/// The disk presets under which a disk keeps its promises.
-fn honest() -> impl Iterator<Item = &'static str> {
-    let presets = DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk);
-    presets.map(|(_, word)| word)
-}
+use crate::common::{Counts, Exhaustive, Workload, honest_disks, small_blocks, workload};
 
 /// The workloads, and the node that crashes.
 const WORKLOADS: [(&str, u8); 3] = [("append", 0), ("snapshot", 0), ("follow", 1)];
@@ -18,7 +11,7 @@ const WORKLOADS: [(&str, u8); 3] = [("append", 0), ("snapshot", 0), ("follow", 1
 fn every_crash_recovers_to_a_legal_state() {
     for (name, node) in WORKLOADS {
         let workload = workload(name, "none");
-        for disk in honest() {
+        for (_, disk) in honest_disks() {
             let mut all = Exhaustive::new(&workload, node);
             all.setup.contract = small_blocks(all.setup.contract, disk);
             all.sync_outcomes = true;

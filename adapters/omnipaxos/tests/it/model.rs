@@ -2,7 +2,7 @@
 
 use misrule_models::Outcome;
 use misrule_omnipaxos::omnipaxos;
-use misrule_testing::{Drive, Driver, FOLLOWED};
+use misrule_testing::{Drive, Driver, FOLLOWED, assert_accepted_or_ignored};
 use misrule_world::{Choice, Keep, Report, Run, Tally, Violation, Watch};
 
 fn open(settings: &[(&str, &str)], contract: &str, lenses: &[&str]) -> Box<dyn Run> {
@@ -30,10 +30,7 @@ fn drive(settings: &[(&str, &str)], contract: &str, steps: u64) -> (Violations, 
     let tally = run.about().tally;
     assert_eq!(tally.steps_walked, tally.steps_followed, "{settings:?} {contract}");
     assert_eq!(tally.deviations, []);
-    for (outcome, name) in Outcome::ALL {
-        let expected = matches!(outcome, Outcome::Accepted | Outcome::Ignored);
-        assert_eq!(tally.events.count(outcome) > 0, expected, "{settings:?} {contract}: {name}");
-    }
+    assert_accepted_or_ignored(&tally, &format!("{settings:?} {contract}"));
     for (name, seen) in &tally.sometimes {
         assert!(*seen > 0, "{settings:?} {contract}: {name} was never seen");
     }

@@ -1,8 +1,8 @@
 //! The target as a whole: determinism, controls that stay silent, and failures that drawn executions show.
 
-use misrule_engine::{check, replay};
+use misrule_engine::replay;
 use misrule_omnipaxos::omnipaxos;
-use misrule_testing::{Drive, Driver, open};
+use misrule_testing::{Drive, Driver, assert_deterministic, open};
 use misrule_world::{ChoiceKind, FaultProfile, Schedule, Tail, Watch};
 
 const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
@@ -10,9 +10,7 @@ const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trac
 #[test]
 #[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
-    let run = || open(&omnipaxos(), &[("nodes", "4")], "reorder+loss+dup", &misrule_checks::LENSES);
-    let checked = check(&mut *run(), &mut *run(), 1, 20, 2_000, FaultProfile::Heavy);
-    assert!(checked.is_ok(), "{checked:?}");
+    assert_deterministic(&omnipaxos(), &[("nodes", "4")], "reorder+loss+dup", &misrule_checks::LENSES, 2_000);
 }
 
 #[test]

@@ -1,12 +1,10 @@
 //! Campaigns: silent without a bug under every setting, loud with each bug, and the same when run again.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
-use misrule_engine::{Budget, check};
+use misrule_engine::Budget;
 use misrule_openraft::openraft;
-use misrule_search::{Campaign, Conformance, Options, Outcome, RecoveryWhen};
-use misrule_testing::campaign;
-use misrule_world::{ChoiceKind, FaultProfile, Settings, Setup};
+use misrule_search::{Conformance, Options, RecoveryWhen};
+use misrule_testing::{assert_deterministic, first_violation, fuzz, violates};
+use misrule_world::{ChoiceKind, FaultProfile, Settings};
 use std::collections::BTreeSet;
 
 const LENSES: [&str; 2] = ["pairs@impl", "waiting@impl"];
@@ -25,14 +23,6 @@ const SETTINGS: [&[(&str, &str)]; 10] = [
     &[("membership", "joint"), ("nodes", "5")],
 ];
 
-fn setup(given: &[(&str, &str)], contract: &str, lenses: &[&str]) -> Setup {
-    openraft().setup(given, contract, lenses).unwrap()
-}
-
-fn run(setup: &Setup, options: &Options) -> Outcome {
-    campaign(&Campaign { target: &openraft(), setup, options, corpus: &[] }, &mut ()).unwrap()
-}
-
 fn options(guidance: &str, steps: u64) -> Options {
     Options {
         guidance: guidance.to_owned(),
@@ -48,9 +38,8 @@ fn options(guidance: &str, steps: u64) -> Options {
 fn nightly_nothing_is_found_without_a_bug() {
     for given in SETTINGS {
         for guidance in ["random", "frontier"] {
-            let outcome = run(&setup(given, "explicit-sync", &LENSES), &options(guidance, 25_000));
-            let found = outcome.failures.first().map(|failure| &failure.violation);
-            assert_eq!(found, None, "{given:?} {guidance}");
+            let outcome = fuzz(&openraft(), given, "explicit-sync", &LENSES, &options(guidance, 25_000));
+            assert_eq!(first_violation(&outcome), None, "{given:?} {guidance}");
             let crashes = outcome.summary.choices[ChoiceKind::Crash as usize].applied;
             assert!(crashes > 20, "{given:?} {guidance}: {crashes} crashes");
         }
@@ -64,8 +53,8 @@ fn nightly_nothing_is_found_without_a_bug() {
 fn nightly_other_disks_are_survived() {
     for disk in ["immediate", "ordered", "posix-min", "fsyncgate"] {
         let faults = FaultProfile::Heavy;
-        let outcome = run(&setup(&[], disk, &[]), &Options { faults, ..options("random", 60_000) });
-        assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None, "{disk}");
+        let outcome = fuzz(&openraft(), &[], disk, &[], &Options { faults, ..options("random", 60_000) });
+        assert_eq!(first_violation(&outcome), None, "{disk}");
     }
 }
 
@@ -74,8 +63,8 @@ fn nightly_other_disks_are_survived() {
 fn nightly_every_recovery_makes_progress() {
     for given in &SETTINGS[..4] {
         let options = Options { recovery: RecoveryWhen::Always, ..options("random", 20_000) };
-        let outcome = run(&setup(given, "explicit-sync", &[]), &options);
-        assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None, "{given:?}");
+        let outcome = fuzz(&openraft(), given, "explicit-sync", &[], &options);
+        assert_eq!(first_violation(&outcome), None, "{given:?}");
         let recovery = &outcome.summary.recovery;
         assert!(recovery.progressed > 5 && recovery.stalled == 0, "{given:?}: {recovery:?}");
     }
@@ -103,20 +92,16 @@ fn nightly_each_bug_is_found() {
         let never =
             Options { recovery: RecoveryWhen::Never, conformance, until, ..options("random", 500_000) };
         let given = [("bug", bug), ("flush", "late"), ("membership", members)];
-        let outcome = run(&setup(&given, "explicit-sync", &[]), &never);
-        assert!(outcome.failures.iter().any(|failure| failure.violation.property == property), "{bug}");
+        let outcome = fuzz(&openraft(), &given, "explicit-sync", &[], &never);
+        assert!(violates(&outcome, property), "{bug}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn nightly_the_same_choices_give_the_same_trace() {
-    let target = openraft();
     for given in SETTINGS {
-        let setup = setup(given, "explicit-sync", &LENSES);
-        let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
-        let digest = check(one.as_mut(), other.as_mut(), 1, 20, 300, FaultProfile::Heavy);
-        assert!(digest.is_ok(), "{given:?}: {digest:?}");
+        assert_deterministic(&openraft(), given, "explicit-sync", &LENSES, 300);
     }
 }
 
@@ -131,15 +116,14 @@ fn nightly_the_model_refuses_nothing() {
         &[("flush", "late"), ("snapshots", "off")],
     ];
     for given in settings {
-        let setup = setup(given, "explicit-sync", &["pairs@model", "waiting@impl"]);
         // Where operators ask for elections, only every other campaign of this length installs a snapshot:
         // further seeds follow until all is seen.
         let (mut seen, mut unseen) = (BTreeSet::new(), Vec::new());
         for seed in 1..=12 {
             let options = Options { seed, conformance: Conformance::Always, ..options("frontier", 60_000) };
-            let outcome = run(&setup, &options);
-            let found = outcome.failures.first().map(|failure| &failure.violation);
-            assert_eq!(found, None, "{given:?} {seed}");
+            let outcome =
+                fuzz(&openraft(), given, "explicit-sync", &["pairs@model", "waiting@impl"], &options);
+            assert_eq!(first_violation(&outcome), None, "{given:?} {seed}");
             let tally = outcome.summary.tally;
             // No action of the model describes a start after a crash inside a call.
             let [(misrule_world::CRASH_POINT, starts)] = tally.deviations[..] else {
@@ -164,7 +148,7 @@ fn nightly_the_model_refuses_nothing() {
 #[ignore = "slow"]
 fn tasks_that_wait_for_each_other_are_told_with_what_they_wait_for() {
     let given = [("bug", "flush-forgotten"), ("flush", "late"), ("snapshots", "off")];
-    let outcome = run(&setup(&given, "explicit-sync", &[]), &options("random", 500_000));
+    let outcome = fuzz(&openraft(), &given, "explicit-sync", &[], &options("random", 500_000));
     let violation = &outcome.failures.first().unwrap().violation;
     assert_eq!(violation.property, "no-deadlock");
     for part in ["RaftCore::main waits for a oneshot value", "answer waits for a oneshot value"] {
@@ -184,7 +168,8 @@ fn settings_that_cannot_be_are_refused_before_anything_runs() {
     for given in
         [&[("tasks", "step")][..], &[("stale-appends", "sent")], &[("nodes", "7"), ("learners", "1")]]
     {
-        let error = target.open(&setup(given, "explicit-sync", &["pairs@model"])).err().unwrap();
+        let setup = target.setup(given, "explicit-sync", &["pairs@model"]).unwrap();
+        let error = target.open(&setup).err().unwrap();
         assert!(error.to_string().contains("no model follows openraft with these settings"), "{error}");
     }
 }

@@ -1,11 +1,11 @@
 //! The model follows the target: every step, whatever the contract, the size of the cluster and the faults.
 
-#![allow(clippy::unwrap_used, reason = "tests")]
-
 use misrule_models::Outcome;
 use misrule_openraft::openraft;
-use misrule_testing::{Also, Drive, Driver, FOLLOWED};
-use misrule_world::{CRASH_POINT, Choice, DiskOutcome, Keep, NO_CLIENT, Rng, Run, Tally, Violation, Watch};
+use misrule_testing::{
+    Also, CRASH_AT, Drive, Driver, FOLLOWED, Given, LIE, assert_accepted_or_ignored, drive,
+};
+use misrule_world::{CRASH_POINT, Choice, DiskOutcome, Keep, NO_CLIENT, Rng, Run, Tally, Watch};
 
 const KEPT_UNSYNCED: &str = "a node starts from a disk that has kept what was never synced";
 const DISK_REFUSED: &str = "a node starts after its disk has refused an operation";
@@ -15,13 +15,16 @@ fn open(given: &[(&str, &str)], contract: &str, lenses: &[&str]) -> Box<dyn Run>
 }
 
 /// Executions of 2,000 steps.
-fn long(seed: u64, steps: u64, also: Option<Also>) -> Drive {
-    Drive { seed, steps, length: 2_000, also, ..Drive::default() }
+fn long(seed: u64, steps: u64) -> Drive {
+    Drive { seed, steps, length: 2_000, ..Drive::default() }
 }
 
-/// Drives at random for so many steps or until a violation.
-fn drive(run: &mut dyn Run, seed: u64, steps: u64, also: Option<Also>) -> Option<Violation> {
-    Driver::default().drive(run, long(seed, steps, also)).violation
+/// Drives the target, which must not fail, and returns its counts.
+#[track_caller]
+fn follow(given: Given, contract: &str, seed: u64, steps: u64, also: Option<Also>) -> Tally {
+    let mut run = open(given, contract, &[]);
+    assert_eq!(drive(&mut *run, seed, steps, also), None, "{given:?} {contract} {seed}");
+    run.about().tally
 }
 
 fn deviations(tally: &Tally) -> Vec<&'static str> {
@@ -43,17 +46,11 @@ fn nightly_every_step_is_followed() {
         for contract in ["fifo", "reorder+loss+dup", "reorder,immediate", "reorder,ordered"] {
             for settings in SETTINGS {
                 let given: Vec<_> = settings.iter().copied().chain([("nodes", nodes)]).collect();
-                let mut run = open(&given, contract, &[]);
-                let violation = drive(&mut *run, 1, 10_000, None);
-                assert_eq!(violation, None, "{given:?} {contract}");
-                let tally = run.about().tally;
+                let tally = follow(&given, contract, 1, 10_000, None);
                 assert!(tally.steps_followed >= 9_990, "{given:?} {contract}: {}", tally.steps_followed);
                 assert_eq!(tally.steps_followed, tally.steps_walked, "{given:?} {contract}");
                 assert_eq!(deviations(&tally), Vec::<&str>::new());
-                for (outcome, name) in Outcome::ALL {
-                    let expected = matches!(outcome, Outcome::Accepted | Outcome::Ignored);
-                    assert_eq!(tally.events.count(outcome) > 0, expected, "{given:?} {contract}: {name}");
-                }
+                assert_accepted_or_ignored(&tally, &format!("{given:?} {contract}"));
             }
         }
     }
@@ -83,10 +80,7 @@ fn follow_changes(fixed: [(&str, &str); 2], seed: u64, steps: u64) -> [u64; 2] {
     for contract in ["fifo", "reorder+loss+dup", "reorder,ordered"] {
         for settings in CHANGES {
             let given: Vec<_> = settings.iter().copied().chain(fixed).collect();
-            let mut run = open(&given, contract, &[]);
-            let violation = drive(&mut *run, seed, steps, Some(CHANGE));
-            assert_eq!(violation, None, "{given:?} {contract} {seed}");
-            let tally = run.about().tally;
+            let tally = follow(&given, contract, seed, steps, Some(CHANGE));
             let kept = tally.deviations.iter().filter(|(name, _)| *name == KEPT_UNSYNCED);
             let resumed: u64 = kept.map(|(_, count)| count).sum();
             assert_eq!(tally.steps_followed, tally.steps_walked + resumed, "{given:?} {contract} {seed}");
@@ -132,10 +126,7 @@ fn nightly_changes_of_membership_go_on_after_crash_points() {
     for flush in ["now", "late"] {
         for settings in CHANGES {
             let given: Vec<_> = settings.iter().copied().chain([("flush", flush)]).collect();
-            let mut run = open(&given, "reorder+dup,ordered", &[]);
-            let violation = drive(&mut *run, 3, 40_000, Some(EITHER));
-            assert_eq!(violation, None, "{given:?}");
-            let tally = run.about().tally;
+            let tally = follow(&given, "reorder+dup,ordered", 3, 40_000, Some(EITHER));
             let names = deviations(&tally);
             assert!(names.contains(&CRASH_POINT), "{given:?}: {names:?}");
             assert!(
@@ -172,7 +163,7 @@ fn nightly_every_step_is_followed_with_late_flushes() {
                 // Starts of nodes that waited for their disk when they crashed.
                 let (mut unsynced, mut waited) = (0, [false; 8]);
                 let driven =
-                    Driver::default().drive_seen(&mut *run, long(1, 10_000, None), &mut |enabled, choice| {
+                    Driver::default().drive_seen(&mut *run, long(1, 10_000), &mut |enabled, choice| {
                         match choice {
                             Choice::Crash { node, .. } => {
                                 waited[usize::from(node)] = enabled.locals[usize::from(node)] & 1 != 0;
@@ -202,25 +193,18 @@ fn nightly_every_step_is_followed_with_late_flushes() {
 #[test]
 #[ignore = "slow"]
 fn nightly_it_goes_on_with_late_flushes() {
-    let crash: Also = |node, rng: &mut Rng| {
-        let keep = Keep::prefix(rng.below(4) as u16);
-        Choice::CrashAt { node, at: rng.below(5) as u16, keep }
-    };
     let refuse: Also = |node, rng: &mut Rng| {
         let outcome = if rng.chance(1, 2) { DiskOutcome::SyncFails } else { DiskOutcome::WriteError };
         Choice::Disk { node, outcome, at: 1 }
     };
     for (contract, also, deviation) in [
-        ("reorder", crash, CRASH_POINT),
-        ("reorder+dup,ordered", crash, CRASH_POINT),
+        ("reorder", CRASH_AT, CRASH_POINT),
+        ("reorder+dup,ordered", CRASH_AT, CRASH_POINT),
         ("reorder,fsyncgate,media=write-error,media-budget=255", refuse, DISK_REFUSED),
     ] {
         for settings in SETTINGS {
             let given: Vec<_> = settings.iter().copied().chain([("flush", "late")]).collect();
-            let mut run = open(&given, contract, &[]);
-            let violation = drive(&mut *run, 2, 40_000, Some(also));
-            assert_eq!(violation, None, "{given:?} {contract}");
-            let tally = run.about().tally;
+            let tally = follow(&given, contract, 2, 40_000, Some(also));
             let counts = || tally.deviations.iter();
             assert!(
                 counts().all(|(name, _)| [deviation, KEPT_UNSYNCED].contains(name)),
@@ -250,14 +234,7 @@ fn what_leaves_before_its_sync_is_refused() {
 fn nightly_it_goes_on_after_crash_points() {
     for contract in ["reorder", "fifo,immediate", "reorder+dup,ordered"] {
         for settings in SETTINGS {
-            let mut run = open(settings, contract, &[]);
-            let crash = |node, rng: &mut Rng| {
-                let keep = Keep::prefix(rng.below(4) as u16);
-                Choice::CrashAt { node, at: rng.below(5) as u16, keep }
-            };
-            let violation = drive(&mut *run, 2, 40_000, Some(crash));
-            assert_eq!(violation, None, "{settings:?} {contract}");
-            let tally = run.about().tally;
+            let tally = follow(settings, contract, 2, 40_000, Some(CRASH_AT));
             assert_eq!(deviations(&tally), [CRASH_POINT]);
             assert!(tally.deviations[0].1 > 100, "{settings:?} {contract}: {:?}", tally.deviations);
             assert_eq!(tally.steps_followed - tally.steps_walked, tally.deviations[0].1);
@@ -269,14 +246,12 @@ fn nightly_it_goes_on_after_crash_points() {
 #[ignore = "slow"]
 fn nightly_it_goes_on_after_a_disk_that_refuses() {
     for outcome in [DiskOutcome::SyncFails, DiskOutcome::WriteError] {
-        let mut run = open(&[], "reorder,fsyncgate,media=write-error,media-budget=255", &[]);
         let refuse: Also = match outcome {
             DiskOutcome::SyncFails => |node, _| Choice::Disk { node, outcome: DiskOutcome::SyncFails, at: 1 },
             _ => |node, _| Choice::Disk { node, outcome: DiskOutcome::WriteError, at: 1 },
         };
-        let violation = drive(&mut *run, 3, 60_000, Some(refuse));
-        assert_eq!(violation, None, "{outcome:?}");
-        let tally = run.about().tally;
+        let tally =
+            follow(&[], "reorder,fsyncgate,media=write-error,media-budget=255", 3, 60_000, Some(refuse));
         assert_eq!(deviations(&tally), [DISK_REFUSED]);
         assert!(tally.deviations[0].1 > 50, "{:?}", tally.deviations);
         // Once in some 10,000 steps a disk that refuses leaves entries that the mapping cannot trace to a
@@ -294,8 +269,7 @@ fn nightly_it_goes_on_after_a_disk_that_refuses() {
 fn a_disk_that_lies_is_noticed() {
     for flush in ["now", "late"] {
         let mut run = open(&[("flush", flush)], "reorder,lying-disk", &[]);
-        let lie: Also = |node, _| Choice::Disk { node, outcome: DiskOutcome::SyncLies, at: 1 };
-        let violation = drive(&mut *run, 4, 200_000, Some(lie));
+        let violation = drive(&mut *run, 4, 200_000, Some(LIE));
         assert!(violation.is_some(), "{flush}");
     }
 }
@@ -307,7 +281,7 @@ fn every_lens_at_the_model_makes_keys() {
     for flush in ["now", "late"] {
         for lens in misrule_checks::LENSES_AT_MODEL {
             let mut run = open(&[("flush", flush)], "reorder", &[lens]);
-            let driven = Driver::default().drive(&mut *run, Drive { watch, ..long(6, 10_000, None) });
+            let driven = Driver::default().drive(&mut *run, Drive { watch, ..long(6, 10_000) });
             assert_eq!(driven.violation, None);
             assert!(driven.keys > 1_000, "{flush} {lens}: {}", driven.keys);
         }

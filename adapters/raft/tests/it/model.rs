@@ -4,27 +4,40 @@
 
 use misrule_models::Outcome;
 use misrule_raft::raft;
-use misrule_testing::{Also, Drive, Driver, FOLLOWED};
-use misrule_world::{CRASH_POINT, Choice, DiskOutcome, Keep, Rng, Run, Tally, Violation, Watch};
+use misrule_testing::{
+    Also, CRASH_AT, Drive, Driver, FOLLOWED, Given, LIE, assert_accepted_or_ignored, drive,
+};
+use misrule_world::{CRASH_POINT, Choice, DiskOutcome, Run, Tally, Watch};
 
 const KEPT_UNSYNCED: &str = "a node starts from a disk that has kept what was never synced";
 const LEADS_EARLY: &str = "the-node-has-no-majority-of-votes";
 const UNASKED: &str = "no-quorum-has-said-since-the-read-came-that-it-follows-the-leader";
 const DISK_REFUSED: &str = "a node starts after its disk has refused an operation";
 
+const WRITE_ERROR: Also =
+    |node, rng| Choice::Disk { node, outcome: DiskOutcome::WriteError, at: 1 + rng.below(3) as u16 };
+
 fn open(given: &[(&str, &str)], contract: &str, lenses: &[&str]) -> Box<dyn Run> {
     misrule_testing::open(&raft(), given, contract, lenses)
 }
 
-/// Drives at random for so many steps, in executions of 2,000, or until a violation.
-fn drive(run: &mut dyn Run, seed: u64, steps: u64, also: Option<Also>) -> Option<Violation> {
-    Driver::default().drive(run, Drive { seed, steps, length: 2_000, also, ..Drive::default() }).violation
+/// Drives the target, which must not fail, and returns its counts.
+#[track_caller]
+fn follow(given: Given, contract: &str, seed: u64, steps: u64, also: Option<Also>) -> Tally {
+    let mut run = open(given, contract, &[]);
+    assert_eq!(drive(&mut *run, seed, steps, also), None, "{given:?} {contract} {seed}");
+    run.about().tally
 }
 
-/// The deviations, but for that of disks that keep more than they must; and how often there was any.
-fn deviations(tally: &Tally) -> (Vec<&'static str>, u64) {
+/// Asserts that the model has walked every step but its deviations, and that these have the `expected` names,
+/// besides that of disks that keep more than they must. Returns how many there were in all.
+#[track_caller]
+fn assert_deviations(tally: &Tally, expected: &[&str]) -> u64 {
     let names = tally.deviations.iter().map(|(name, _)| *name).filter(|name| *name != KEPT_UNSYNCED);
-    (names.collect(), tally.deviations.iter().map(|(_, count)| count).sum())
+    assert_eq!(names.collect::<Vec<_>>(), expected);
+    let all = tally.deviations.iter().map(|(_, count)| count).sum();
+    assert_eq!(tally.steps_followed - tally.steps_walked, all);
+    all
 }
 
 /// Whether a crash may leave a disk with what was never synced.
@@ -52,19 +65,12 @@ fn nightly_every_step_is_followed() {
         for contract in ["fifo", "reorder", "reorder+loss+dup", "reorder,immediate", "reorder,ordered"] {
             for settings in SETTINGS {
                 let given: Vec<_> = settings.iter().copied().chain([("nodes", nodes)]).collect();
-                let mut run = open(&given, contract, &[]);
-                let violation = drive(&mut *run, 1, 30_000, None);
-                assert_eq!(violation, None, "{given:?} {contract}");
-                let tally = run.about().tally;
+                let tally = follow(&given, contract, 1, 30_000, None);
                 // A duplicate for a link that is full is drawn now and then, and is no step.
                 assert!(tally.steps_followed >= 29_990, "{given:?} {contract}: {}", tally.steps_followed);
-                let (others, all) = deviations(&tally);
-                assert_eq!((tally.steps_followed - tally.steps_walked, others), (all, vec![]));
+                let all = assert_deviations(&tally, &[]);
                 assert_eq!(all > 0, may_keep(&given, contract), "{given:?} {contract}");
-                for (outcome, name) in Outcome::ALL {
-                    let expected = matches!(outcome, Outcome::Accepted | Outcome::Ignored);
-                    assert_eq!(tally.events.count(outcome) > 0, expected, "{given:?} {contract}: {name}");
-                }
+                assert_accepted_or_ignored(&tally, &format!("{given:?} {contract}"));
             }
         }
     }
@@ -91,12 +97,8 @@ fn nightly_changes_of_membership_are_followed() {
                 for settings in CHANGES {
                     let fixed = [("nodes", nodes), ("membership", membership)];
                     let given: Vec<_> = settings.iter().copied().chain(fixed).collect();
-                    let mut run = open(&given, contract, &[]);
-                    let violation = drive(&mut *run, 1, 60_000, None);
-                    assert_eq!(violation, None, "{given:?} {contract}");
-                    let tally = run.about().tally;
-                    let (others, all) = deviations(&tally);
-                    assert_eq!((tally.steps_followed - tally.steps_walked, others), (all, vec![]));
+                    let tally = follow(&given, contract, 1, 60_000, None);
+                    assert_deviations(&tally, &[]);
                     for outcome in [Outcome::Refused, Outcome::Unmapped] {
                         assert_eq!(tally.events.count(outcome), 0, "{given:?} {contract}");
                     }
@@ -133,27 +135,16 @@ fn finds_nothing_but(property: &str, given: &[(&str, &str)], contract: &str, exe
 #[test]
 #[ignore = "slow"]
 fn nightly_changes_of_membership_go_on_after_faults_of_disks() {
-    let crash: Also = |node, rng| {
-        let keep = Keep::prefix(rng.below(4) as u16);
-        Choice::CrashAt { node, at: rng.below(5) as u16, keep }
-    };
-    let write: Also = |node, rng| {
-        let at = 1 + rng.below(3) as u16;
-        Choice::Disk { node, outcome: DiskOutcome::WriteError, at }
-    };
-    for (contract, fault, name) in
-        [("reorder", crash, CRASH_POINT), ("reorder,media=write-error,media-budget=255", write, DISK_REFUSED)]
-    {
+    for (contract, fault, name) in [
+        ("reorder", CRASH_AT, CRASH_POINT),
+        ("reorder,media=write-error,media-budget=255", WRITE_ERROR, DISK_REFUSED),
+    ] {
         for membership in ["single", "joint"] {
             for settings in CHANGES {
                 let fixed = [("membership", membership)];
                 let given: Vec<_> = settings.iter().copied().chain(fixed).collect();
-                let mut run = open(&given, contract, &[]);
-                let violation = drive(&mut *run, 2, 100_000, Some(fault));
-                assert_eq!(violation, None, "{given:?} {contract} {name}");
-                let tally = run.about().tally;
-                let (others, all) = deviations(&tally);
-                assert_eq!((tally.steps_followed - tally.steps_walked, others), (all, vec![name]));
+                let tally = follow(&given, contract, 2, 100_000, Some(fault));
+                assert_deviations(&tally, &[name]);
             }
         }
     }
@@ -164,16 +155,8 @@ fn nightly_changes_of_membership_go_on_after_faults_of_disks() {
 fn nightly_it_goes_on_after_crash_points() {
     for contract in ["reorder", "fifo,immediate", "reorder+dup,ordered"] {
         for settings in SETTINGS {
-            let mut run = open(settings, contract, &[]);
-            let crash = |node, rng: &mut Rng| {
-                let keep = Keep::prefix(rng.below(4) as u16);
-                Choice::CrashAt { node, at: rng.below(5) as u16, keep }
-            };
-            let violation = drive(&mut *run, 2, 100_000, Some(crash));
-            assert_eq!(violation, None, "{settings:?} {contract}");
-            let tally = run.about().tally;
-            let (others, all) = deviations(&tally);
-            assert_eq!((tally.steps_followed - tally.steps_walked, others), (all, vec![CRASH_POINT]));
+            let tally = follow(settings, contract, 2, 100_000, Some(CRASH_AT));
+            let all = assert_deviations(&tally, &[CRASH_POINT]);
             assert!(all > 250, "{settings:?} {contract}: {:?}", tally.deviations);
         }
     }
@@ -187,22 +170,14 @@ fn nightly_it_goes_on_after_a_disk_that_refuses() {
         let at = 1 + rng.below(2) as u16;
         Choice::Disk { node, outcome: DiskOutcome::SyncFails, at }
     };
-    let write: Also = |node, rng| {
-        let at = 1 + rng.below(3) as u16;
-        Choice::Disk { node, outcome: DiskOutcome::WriteError, at }
-    };
     for (contract, refuse) in [
         ("reorder,fsyncgate", sync),
-        ("reorder,media=write-error,media-budget=255", write),
-        ("reorder,fsyncgate,media=write-error,media-budget=255", write),
+        ("reorder,media=write-error,media-budget=255", WRITE_ERROR),
+        ("reorder,fsyncgate,media=write-error,media-budget=255", WRITE_ERROR),
     ] {
         for settings in SETTINGS {
-            let mut run = open(settings, contract, &[]);
-            let violation = drive(&mut *run, 3, 100_000, Some(refuse));
-            assert_eq!(violation, None, "{settings:?} {contract}");
-            let tally = run.about().tally;
-            let (others, all) = deviations(&tally);
-            assert_eq!((tally.steps_followed - tally.steps_walked, others), (all, vec![DISK_REFUSED]));
+            let tally = follow(settings, contract, 3, 100_000, Some(refuse));
+            let all = assert_deviations(&tally, &[DISK_REFUSED]);
             assert!(all > 30, "{settings:?} {contract}: {:?}", tally.deviations);
         }
     }
@@ -243,8 +218,7 @@ fn a_leader_that_votes_no_more_confirms_reads() {
 #[ignore = "slow"]
 fn a_disk_that_lies_is_noticed() {
     let mut run = open(&[], "reorder,lying-disk", &[]);
-    let lie: Also = |node, _| Choice::Disk { node, outcome: DiskOutcome::SyncLies, at: 1 };
-    let violation = drive(&mut *run, 4, 200_000, Some(lie));
+    let violation = drive(&mut *run, 4, 200_000, Some(LIE));
     assert!(violation.is_some());
 }
 

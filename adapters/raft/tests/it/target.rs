@@ -1,22 +1,12 @@
 //! The target as a whole: silent without a bug, loud with each, deterministic.
 
-#![allow(clippy::unwrap_used, reason = "tests")]
-
-use misrule_engine::{Budget, check};
-use misrule_raft::{BUGS, raft};
-use misrule_search::{Campaign, Conformance, Options, Outcome, RecoveryWhen};
-use misrule_testing::campaign;
-use misrule_world::{ChoiceKind, FaultProfile, Setup, Violation};
+use misrule_engine::Budget;
+use misrule_raft::raft;
+use misrule_search::{Conformance, Options, RecoveryWhen};
+use misrule_testing::{assert_deterministic, assert_each_bug_is_tested, first_violation, fuzz, violates};
+use misrule_world::{ChoiceKind, FaultProfile, Violation};
 
 const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "delivery@impl"];
-
-fn setup(given: &[(&str, &str)], contract: &str, lenses: &[&str]) -> Setup {
-    raft().setup(given, contract, lenses).unwrap()
-}
-
-fn run(setup: &Setup, options: &Options) -> Outcome {
-    campaign(&Campaign { target: &raft(), setup, options, corpus: &[] }, &mut ()).unwrap()
-}
 
 /// All faults, heavily, for so many steps.
 fn options(guidance: &str, steps: u64) -> Options {
@@ -56,9 +46,8 @@ fn nightly_nothing_is_found_without_a_bug() {
     for given in SILENT {
         for contract in ["fifo", "reorder", "reorder+loss+dup", "reorder,ordered"] {
             for guidance in ["random", "frontier"] {
-                let outcome = run(&setup(given, contract, &LENSES[..2]), &options(guidance, 25_000));
-                let found = outcome.failures.first().map(|failure| &failure.violation);
-                assert_eq!(found, None, "{given:?} {contract} {guidance}");
+                let outcome = fuzz(&raft(), given, contract, &LENSES[..2], &options(guidance, 25_000));
+                assert_eq!(first_violation(&outcome), None, "{given:?} {contract} {guidance}");
                 let met = |kind: ChoiceKind| outcome.summary.choices[kind as usize].applied;
                 assert!(met(ChoiceKind::Crash) > 50, "{given:?} {contract} {guidance}");
             }
@@ -71,8 +60,8 @@ fn nightly_nothing_is_found_without_a_bug() {
 fn long_election_timeouts_are_no_stall() {
     let given = [("election-ticks", "20"), ("nodes", "7"), ("flush", "later")];
     let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 200_000) };
-    let outcome = run(&setup(&given, "", &[]), &options);
-    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+    let outcome = fuzz(&raft(), &given, "", &[], &options);
+    assert_eq!(first_violation(&outcome), None);
 }
 
 #[test]
@@ -81,7 +70,7 @@ fn everything_is_seen_sometimes() {
     let given = [("membership", "joint")];
     // The model counts what it sees only in executions that it follows.
     let options = Options { conformance: Conformance::Always, ..options("random", 400_000) };
-    let outcome = run(&setup(&given, "reorder+dup", &LENSES[..2]), &options);
+    let outcome = fuzz(&raft(), &given, "reorder+dup", &LENSES[..2], &options);
     let sometimes = &outcome.summary.tally.sometimes;
     // Four of the target, and six of the model.
     assert_eq!(sometimes.len(), 10);
@@ -104,8 +93,8 @@ fn nightly_every_recovery_makes_progress() {
         [("nodes", "3"), ("flush", "at-once"), ("pre-vote", "on"), ("check-quorum", "on")],
     ] {
         let options = Options { recovery: RecoveryWhen::Always, ..options("random", 60_000) };
-        let outcome = run(&setup(&given, "reorder+loss+dup", &[]), &options);
-        assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None, "{given:?}");
+        let outcome = fuzz(&raft(), &given, "reorder+loss+dup", &[], &options);
+        assert_eq!(first_violation(&outcome), None, "{given:?}");
         let recovery = &outcome.summary.recovery;
         assert!(recovery.progressed > 50 && recovery.stalled == 0, "{given:?}: {recovery:?}");
     }
@@ -130,7 +119,7 @@ fn nightly_known_panics_of_the_crate_are_found() {
         let found = (1..=5).any(|seed| {
             let until = vec!["no-panic".to_owned()];
             let options = Options { seed, until, ..options("frontier", 3_000_000) };
-            let outcome = run(&setup(given, "reorder", &LENSES[..2]), &options);
+            let outcome = fuzz(&raft(), given, "reorder", &LENSES[..2], &options);
             outcome.failures.iter().any(|failure| panics(&failure.violation))
         });
         assert!(found, "{given:?}: no panic at {place}");
@@ -144,8 +133,8 @@ fn nightly_known_panics_of_the_crate_are_found() {
 fn a_leader_that_votes_no_more_reads_what_is_stale() {
     let given = [("membership", "single"), ("leaver-steps-down", "off")];
     let options = Options { until: vec!["linearizable".to_owned()], ..options("frontier", 3_000_000) };
-    let outcome = run(&setup(&given, "fifo", &LENSES[..2]), &options);
-    assert!(outcome.failures.iter().any(|failure| failure.violation.property == "linearizable"));
+    let outcome = fuzz(&raft(), &given, "fifo", &LENSES[..2], &options);
+    assert!(violates(&outcome, "linearizable"));
 }
 
 /// For each bug what it breaks, and in how many steps that is found at most.
@@ -160,14 +149,9 @@ const FOUND: [(&str, u64, &str); 8] = [
     ("read-unconfirmed", 200_000, "linearizable"),
 ];
 
-/// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
 #[test]
 fn no_bug_is_without_a_test() {
-    let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
-    for (_, bug, _) in BUGS {
-        let is_here = FOUND.iter().any(|(found, ..)| *found == bug);
-        assert_ne!(is_here, planted.join(format!("{bug}.schedule")).exists(), "{bug}");
-    }
+    assert_each_bug_is_tested(&raft(), &FOUND.map(|(bug, ..)| bug));
 }
 
 #[test]
@@ -175,23 +159,18 @@ fn no_bug_is_without_a_test() {
 fn nightly_each_bug_is_found() {
     for (bug, steps, property) in FOUND {
         let options = Options { until: vec![property.to_owned()], ..options("random", steps) };
-        let outcome = run(&setup(&[("bug", bug)], "reorder", &[]), &options);
-        let found = outcome.failures.iter().any(|failure| failure.violation.property == property);
-        assert!(found, "{bug}: no {property} in {steps} steps");
+        let outcome = fuzz(&raft(), &[("bug", bug)], "reorder", &[], &options);
+        assert!(violates(&outcome, property), "{bug}: no {property} in {steps} steps");
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn nightly_the_same_choices_give_the_same_trace() {
-    let target = raft();
     for nodes in ["3", "5"] {
         for contract in ["reorder", "reorder+loss+dup,ordered"] {
             let given = [("nodes", nodes), ("flush", "later"), ("apply", "later"), ("membership", "joint")];
-            let setup = setup(&given, contract, &LENSES);
-            let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
-            let digest = check(one.as_mut(), other.as_mut(), 1, 20, 500, FaultProfile::Heavy);
-            assert!(digest.is_ok(), "{nodes} {contract}: {digest:?}");
+            assert_deterministic(&raft(), &given, contract, &LENSES, 500);
         }
     }
 }
@@ -200,7 +179,7 @@ fn nightly_the_same_choices_give_the_same_trace() {
 #[ignore = "slow"]
 fn every_lens_makes_keys() {
     for lens in LENSES {
-        let outcome = run(&setup(&[], "reorder+dup", &[lens]), &options("random", 20_000));
+        let outcome = fuzz(&raft(), &[], "reorder+dup", &[lens], &options("random", 20_000));
         assert!(outcome.summary.cells.iter().all(|cells| *cells > 100), "{lens}");
     }
 }
@@ -208,7 +187,7 @@ fn every_lens_makes_keys() {
 #[test]
 #[ignore = "slow"]
 fn what_the_crate_forbids_is_an_error_before_the_campaign() {
-    let opened = |given: &[(&str, &str)]| raft().open(&setup(given, "reorder", &[])).err();
+    let opened = |given: &[(&str, &str)]| raft().open(&raft().setup(given, "reorder", &[]).unwrap()).err();
     assert_eq!(opened(&[("nodes", "4")]).unwrap().0, "setting `nodes`: raft runs with 3, 5 or 7");
     let lease = opened(&[("reads", "lease")]).unwrap().0;
     assert!(lease.starts_with("setting `reads`") && lease.contains("check-quorum=on"), "{lease}");

@@ -2,10 +2,8 @@
 
 use misrule_models::Outcome;
 use misrule_small_raft::{BUGS, Bug, small_raft};
-use misrule_testing::{Also, Drive, Driver, FOLLOWED, open};
-use misrule_world::{
-    Choice, DiskOutcome, DiskPreset, FaultProfile, NO_CLIENT, NodeId, Report, Run, Tally, Watch,
-};
+use misrule_testing::{Drive, Driver, FOLLOWED, LIE, open};
+use misrule_world::{Choice, DiskPreset, FaultProfile, NO_CLIENT, NodeId, Report, Run, Tally, Watch};
 
 const GUIDED: Watch = Watch { keys: true, model: true, conformance: false, trace: false };
 
@@ -109,8 +107,7 @@ fn the_guide_changes_no_verdict() {
 fn a_lying_disk_makes_the_judge_a_guide() {
     let given = [("model", "judge"), ("without", "all"), ("reads", "off")];
     let mut run = open(&small_raft(), &given, "lying-disk", &[]);
-    let lie: Also = |node, _| Choice::Disk { node, outcome: DiskOutcome::SyncLies, at: 1 };
-    let drive = Drive { steps: 5_000, watch: GUIDED, also: Some(lie), ..Drive::default() };
+    let drive = Drive { steps: 5_000, watch: GUIDED, also: Some(LIE), ..Drive::default() };
     assert_eq!(Driver::new(FaultProfile::Heavy).drive(&mut *run, drive).violation, None);
     assert!(objections(&run.about().tally) > 0);
 }

@@ -1,21 +1,12 @@
 //! The target as a whole: silent without a bug, loud with each, deterministic, and without allocations.
 
 use misrule_engine::Budget;
-use misrule_search::{Campaign, Options, Outcome};
+use misrule_search::Options;
 use misrule_small_raft::{BUGS, small_raft};
-use misrule_testing::campaign;
-use misrule_testing::{Drive, Driver};
-use misrule_world::{Choice, ChoiceKind, FaultProfile, NO_CLIENT, Report, Run, Setup, Watch};
+use misrule_testing::{Drive, Driver, first_violation, fuzz, open, violates};
+use misrule_world::{Choice, ChoiceKind, FaultProfile, NO_CLIENT, Report, Run, Watch};
 
 const LENSES: [&str; 2] = ["pairs@impl", "waiting@impl"];
-
-fn setup(given: &[(&str, &str)], contract: &str, lenses: &[&str]) -> Setup {
-    small_raft().setup(given, contract, lenses).unwrap()
-}
-
-fn run(setup: &Setup, options: &Options) -> Outcome {
-    campaign(&Campaign { target: &small_raft(), setup, options, corpus: &[] }, &mut ()).unwrap()
-}
 
 fn options(guidance: &str, faults: FaultProfile, steps: u64) -> Options {
     Options {
@@ -34,10 +25,14 @@ fn nightly_nothing_is_found_without_a_bug() {
         for membership in ["off", "on"] {
             for contract in ["reorder", "reorder+loss+dup", "fifo", "reorder,ordered"] {
                 let given = [("nodes", nodes), ("membership", membership)];
-                let outcome =
-                    run(&setup(&given, contract, &LENSES), &options("random", FaultProfile::Heavy, 100_000));
-                let found = outcome.failures.first().map(|failure| &failure.violation);
-                assert_eq!(found, None, "{given:?} {contract}");
+                let outcome = fuzz(
+                    &small_raft(),
+                    &given,
+                    contract,
+                    &LENSES,
+                    &options("random", FaultProfile::Heavy, 100_000),
+                );
+                assert_eq!(first_violation(&outcome), None, "{given:?} {contract}");
                 let met = |kind: ChoiceKind| outcome.summary.choices[kind as usize].applied;
                 assert!(met(ChoiceKind::Crash) > 100, "{given:?} {contract}");
             }
@@ -69,8 +64,8 @@ fn shallow_bugs_are_found() {
         // Another property may fail first.
         let until = vec![property.to_owned()];
         let options = Options { seed: 2, until, ..options("random", FaultProfile::Default, 1_000_000) };
-        let outcome = run(&setup(&planted(bug), "", &[]), &options);
-        assert!(outcome.failures.iter().any(|failure| failure.violation.property == property), "{bug}");
+        let outcome = fuzz(&small_raft(), &planted(bug), "", &[], &options);
+        assert!(violates(&outcome, property), "{bug}");
     }
 }
 
@@ -91,7 +86,7 @@ fn round(run: &mut dyn Run, report: &mut Report) {
 
 #[test]
 fn a_server_far_behind_is_sent_entries_once() {
-    let mut run = small_raft().open(&setup(&[], "", &[])).unwrap();
+    let mut run = open(&small_raft(), &[], "", &[]);
     let (run, mut report) = (&mut *run, Report::default());
     run.reset(1, Watch::default(), &mut report);
     run.step(Choice::Cut { from: 0, to: 2 }, &mut report);
@@ -126,7 +121,7 @@ fn every_bug_can_be_named_and_each_is_another() {
 #[test]
 #[ignore = "slow"]
 fn steady_state_allocates_nothing() {
-    let mut run = small_raft().open(&setup(&[("membership", "on")], "", &small_raft().lenses)).unwrap();
+    let mut run = open(&small_raft(), &[("membership", "on")], "", &small_raft().lenses);
     let drive = Drive {
         seed: 3,
         steps: 10_000,

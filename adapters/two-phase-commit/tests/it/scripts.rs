@@ -2,11 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use misrule_engine::check;
 use misrule_models::{StableHasher, stable_hash};
-use misrule_testing::{Drive, Driver, FOLLOWED};
+use misrule_testing::{Drive, Driver, FOLLOWED, assert_deterministic};
 use misrule_two_phase_commit::{Message, two_phase_commit};
-use misrule_world::{Choice, Effect, Enabled, FaultProfile, Keep, Report, Run, Violation, Watch};
+use misrule_world::{Choice, Effect, Enabled, Keep, Report, Run, Violation, Watch};
 use std::hash::Hasher;
 
 const ALL: Watch = Watch { keys: true, ..FOLLOWED };
@@ -165,9 +164,7 @@ fn keys_are_stable() {
 #[test]
 #[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
-    let run = || open(&[], "", &["pairs@model", "delivery@impl"]);
-    let checked = check(&mut *run(), &mut *run(), 1, 20, 1_000, FaultProfile::Heavy);
-    assert!(checked.is_ok(), "{checked:?}");
+    assert_deterministic(&two_phase_commit(), &[], "", &["pairs@model", "delivery@impl"], 1_000);
 }
 
 /// A world that was used before behaves as a new one.
