@@ -19,3 +19,23 @@ macro_rules! clone_in_place {
         }
     };
 }
+
+#[cfg(test)]
+mod tests {
+    struct Two {
+        bytes: Vec<u8>,
+        number: u32,
+    }
+    clone_in_place!(Two { bytes, number });
+
+    #[test]
+    fn memory_is_reused() {
+        let mut to = Two { bytes: Vec::with_capacity(100), number: 1 };
+        let from = Two { bytes: vec![1, 2, 3], number: 2 };
+        let before = to.bytes.as_ptr();
+        to.clone_from(&from);
+        assert_eq!((to.bytes.as_slice(), to.number, to.bytes.as_ptr()), (&[1, 2, 3][..], 2, before));
+        let made = to.clone();
+        assert_eq!((made.bytes, made.number), (to.bytes, to.number));
+    }
+}

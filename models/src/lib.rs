@@ -76,7 +76,6 @@ mod model_lens;
 mod node_names;
 mod node_set;
 mod pick;
-mod planted_bugs;
 pub mod predicates;
 pub mod presets;
 pub mod raft;

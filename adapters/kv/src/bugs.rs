@@ -25,7 +25,7 @@
 //! only `fsync-keeps` and `fsyncgate` have. `tests/it/matrix.rs` tests every combination. `BUGS` below
 //! describes the bugs that this table lacks.
 
-misrule_models::planted_bugs! {
+misrule_world::planted_bugs! {
     pub enum Bug {
         /// Entries count as stored as soon as they are written, before they are synced.
         AckBeforeSync = "ack-before-sync",

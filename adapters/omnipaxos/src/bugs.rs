@@ -8,7 +8,7 @@ use omnipaxos::storage::StorageOp;
 /// Operations that reach the disk together.
 type AtomicWrite = Vec<StorageOp<Value>>;
 
-misrule_models::planted_bugs! {
+misrule_world::planted_bugs! {
     pub(crate) enum Bug {
         // https://github.com/zk1931/jzab/issues/156
         /// A server that takes over a leader's log syncs the truncation before it writes the entries that

@@ -7,7 +7,7 @@
 use crate::image::{SharedImage, Waiter, lock};
 use crate::types::{LogId, completed};
 
-misrule_models::planted_bugs! {
+misrule_world::planted_bugs! {
     pub(crate) enum Bug {
         /// entries are reported as durable before the disk is synced
         EarlyFlush = "early-flush",

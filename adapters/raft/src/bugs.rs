@@ -7,7 +7,7 @@
 use raft::eraftpb::{Entry, HardState};
 use std::borrow::Cow;
 
-misrule_models::planted_bugs! {
+misrule_world::planted_bugs! {
     pub(crate) enum Bug {
         /// Term and vote are written before they are told, but synced only with the next entries.
         VoteNotSynced = "vote-not-synced",

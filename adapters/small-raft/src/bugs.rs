@@ -4,7 +4,7 @@
 /// The log length from which `vote-lost-in-long-log` loses votes.
 pub(crate) const LONG_LOG: u32 = 6;
 
-misrule_models::planted_bugs! {
+misrule_world::planted_bugs! {
     pub enum Bug {
         /// Votes leave before term and vote are synced.
         VoteBeforeSync = "vote-before-sync",

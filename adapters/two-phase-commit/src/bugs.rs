@@ -2,7 +2,7 @@
 //! schedules take to show each, and which settings the last two need.
 
 // The bugs are ordered from the shallowest to the deepest.
-misrule_models::planted_bugs! {
+misrule_world::planted_bugs! {
     pub enum Bug {
         /// The coordinator commits as soon as one manager has voted yes.
         CommitOnFirstYes = "commit-on-first-yes",

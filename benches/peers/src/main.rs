@@ -25,6 +25,8 @@ mod log;
 #[path = "../../../adapters/small-raft/src/message.rs"]
 #[allow(dead_code, reason = "the adapter needs more of it")]
 mod message;
+#[path = "../../../fuzzer/core/world/src/target/planted_bugs.rs"]
+mod planted_bugs;
 #[path = "../../../adapters/small-raft/src/record.rs"]
 mod record;
 #[path = "../../../adapters/small-raft/src/replication.rs"]

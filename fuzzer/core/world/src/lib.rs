@@ -49,7 +49,7 @@ pub use liveness::eventually::EVENTUALLY;
 pub use liveness::{Direction, Duty, Recovering, Recovers, Recovery, Standing};
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
-pub use misrule_models::{FacetId, Fields, Key, NodeId};
+pub use misrule_models::{FacetId, Fields, Key, NodeId, clone_in_place};
 pub use report::counts::{DatagramFaults, Repeats, Requests, ServerCounts, ServiceCounts, Tally, Traffic};
 pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use schedule::choice::core::{CORE_NODES_MAX, Core, whole_core};

@@ -4,7 +4,6 @@
 pub(crate) mod bit_set;
 pub(crate) mod budget;
 pub mod cancel;
-pub(crate) mod copy;
 pub(crate) mod names;
 pub(crate) mod panics;
 pub(crate) mod rng;

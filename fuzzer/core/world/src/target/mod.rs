@@ -8,6 +8,7 @@ pub mod goals;
 mod model;
 mod observer;
 mod open;
+mod planted_bugs;
 mod scenarios;
 mod sizes;
 mod wrap;

@@ -4,7 +4,7 @@
 /// doc comment is its sentence. The variant `Bug::None` is added, and is the default.
 ///
 /// ```
-/// misrule_models::planted_bugs! {
+/// misrule_world::planted_bugs! {
 ///     enum Bug {
 ///         /// A vote is sent
 ///         /// before it is synced.
@@ -14,7 +14,6 @@
 /// assert_eq!(BUGS, [(Bug::EarlyVote, "early-vote", "A vote is sent before it is synced.")]);
 /// assert_eq!(["early-vote", "none"].map(Bug::named), [Bug::EarlyVote, Bug::None]);
 /// ```
-#[doc(hidden)]
 #[macro_export]
 macro_rules! planted_bugs {
     ($visibility:vis enum Bug { $($(#[doc = $line:literal])+ $bug:ident = $name:literal,)+ }) => {
