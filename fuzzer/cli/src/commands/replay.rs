@@ -1,7 +1,7 @@
 //! `replay`: executes schedules and says whether they behave as their headers expect.
 
 use super::{SpecFlags, word, write_json};
-use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, OK, UNKNOWN};
+use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, OK};
 use crate::failures::{Explanation, log_lines};
 use crate::schedules::{self, Checked, Loaded};
 use crate::session::Session;
@@ -134,7 +134,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let [failed, diverged] = [FOUND, DIVERGED].map(|code| codes.get(&code).unwrap_or(&0));
         writeln!(session.out, "files={} failed={failed} diverged={diverged}", arguments.files.len())?;
     }
-    Ok([FOUND, DIVERGED, UNKNOWN].into_iter().find(|code| codes.contains_key(code)).unwrap_or(OK))
+    Ok(worst(codes.into_keys()))
+}
+
+/// The exit code for files with these codes. It is 0 only if each file's is.
+fn worst(codes: impl IntoIterator<Item = u8>) -> u8 {
+    codes.into_iter().max_by_key(|code| (*code == FOUND, *code == DIVERGED, *code)).unwrap_or(OK)
 }
 
 /// Applies `--set`.
@@ -361,4 +366,19 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value 
         "reached": goals,
         "notes": checked.notes,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::worst;
+    use crate::exit::{DIVERGED, FOUND, INPUT, OK, UNKNOWN};
+
+    #[test]
+    fn a_file_that_passes_hides_no_other() {
+        for code in [OK, FOUND, DIVERGED, UNKNOWN, INPUT] {
+            assert_eq!(worst([OK, code, OK]), code);
+            assert_eq!(worst([code, FOUND]), FOUND);
+        }
+        assert_eq!(worst([UNKNOWN, DIVERGED]), DIVERGED);
+    }
 }
