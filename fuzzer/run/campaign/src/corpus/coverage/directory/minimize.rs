@@ -211,7 +211,8 @@ fn choose<'a>(
 }
 
 /// A [`cover`] in which no file is a copy of another, or of its first steps. Such a file would count for a
-/// point without being another way to it.
+/// point without being another way to it. If the target does not replay exactly, the same steps may reach
+/// other points, so a copy stays if only it has one.
 fn distinct_cover(members: &[&FileCoverage], points: usize, per_point: u32) -> Vec<usize> {
     let mut reached: Vec<_> = members.iter().map(|member| &member.reached[..]).collect();
     loop {
@@ -220,14 +221,18 @@ fn distinct_cover(members: &[&FileCoverage], points: usize, per_point: u32) -> V
         let mut kept: Vec<_> = (0..members.len()).filter_map(last_step).collect();
         kept.sort_by_key(|(step, _)| Reverse(*step));
         let mut seen = BTreeSet::new();
+        let mut held = BTreeSet::new();
         let mut is_distinct = true;
         for (step, at) in kept {
             let prefixes = &members[at].measured.prefixes[..=step];
-            if seen.contains(&prefixes[step]) {
+            let own = members[at].reached[..lengths[at]].iter().map(|(_, point)| *point);
+            if seen.contains(&prefixes[step]) && own.clone().all(|point| held.contains(&point)) {
                 reached[at] = &[];
                 is_distinct = false;
+            } else {
+                seen.extend(prefixes.iter().copied());
+                held.extend(own);
             }
-            seen.extend(prefixes.iter().copied());
         }
         if is_distinct {
             return lengths;
