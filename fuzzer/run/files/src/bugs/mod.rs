@@ -118,7 +118,10 @@ impl BugFile {
 
     /// The bug as a search of `target` knows it. `opened` are schedules of the system under test.
     pub fn as_bug(&self, target: &Target, opened: &[Loaded<'_>]) -> Bug {
-        let exists = |need: &Need| opened.iter().any(|it| need.exists_in(target, it.run.vocabulary()));
+        // Without a schedule, the system's operations are unknown, so each name stays as it is.
+        let exists = |need: &Need| {
+            opened.is_empty() || opened.iter().any(|it| need.exists_in(target, it.run.vocabulary()))
+        };
         let entries = self.schedule_paths().map(|path| path.display().to_string()).collect();
         let today = |rule: &Rule| Rule {
             needs: migrate::needs(target, &rule.needs, exists),
