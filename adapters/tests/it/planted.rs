@@ -65,7 +65,9 @@ fn nightly_each_bug_is_found_and_its_schedule_fails_only_with_it() {
             "fuzz {target} --set bug={bug} --set {setting} --seed 3 --steps 6e5 --workers 0 --no-minimize \
              --json"
         );
-        let schedule = folder.read(failure_path(&folder.json(&line)));
+        let found = folder.json(&line);
+        assert_eq!(found["verdict"], "fail", "{bug} is not found");
+        let schedule = folder.read(failure_path(&found));
         folder.write("fixed.schedule", schedule.replace(&format!("set bug={bug}\n"), ""));
         // Without the bug, a message that the schedule delivers may never be sent.
         let fixed = folder.json("replay fixed.schedule --json");

@@ -35,6 +35,7 @@ pub enum Phase {
 
 /// Role and phase as a number below 8, the same for the model and for a projection of an implementation.
 pub fn role_code(role: Role, phase: Phase) -> u8 {
+    // Stored coverage corpora name points by this code, so the variants of both enums keep their order.
     4 * role as u8 + phase as u8
 }
 

@@ -1,7 +1,6 @@
 //! Scenarios, from `misrule.toml` to the regression corpus.
 
 use super::Sandbox;
-
 use crate::{Actor, Campaign, Context, Target, cluster, goals_for, names, sometimes};
 use serde_json::json;
 

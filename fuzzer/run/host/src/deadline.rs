@@ -163,6 +163,7 @@ impl<R: DerefMut<Target = dyn Run>> Run for DeadlineRun<R> {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
+        // A target whose every step is watched is slow, and its start can take long too.
         if self.period == 1 {
             self.call(true, report, |run, report| run.reset(seed, watch, report));
         } else {

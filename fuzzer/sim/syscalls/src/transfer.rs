@@ -31,8 +31,10 @@ impl SimulatedSyscalls {
         self.check_flags(call, number, position, flags)?;
         let buffer = Buffer::of_vectors(call, vectors, count)?;
         let at = (position != CURRENT).then_some(position);
+        if call.name == Sysno::preadv2 {
+            return self.read_into(call, number, buffer, at);
+        }
         match self.usable_file(call, number)? {
-            _ if call.name == Sysno::preadv2 => self.read_into(call, number, buffer, at),
             Some(file) => self.write_with(call, file, number, buffer, at, flags),
             None => self.write_from(call, number, buffer, at),
         }

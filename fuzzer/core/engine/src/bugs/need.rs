@@ -130,23 +130,18 @@ impl Need {
 
     /// The setup in which nothing has this need, if it is a matter of the setup and there is such a one.
     pub(super) fn setup_without(&self, target: &Target, setup: &Setup) -> Option<Setup> {
-        let contract = match self {
-            Self::Reorder => Contract { order: LinkOrder::Fifo, ..setup.contract },
+        let under = |contract| Setup { lenses: Vec::new(), contract, ..setup.clone() };
+        match self {
+            Self::Reorder => Some(under(Contract { order: LinkOrder::Fifo, ..setup.contract })),
             Self::Contract(word) => {
                 let (_, mild) = HARSH_DISKS.iter().find(|(harsh, _)| harsh == word)?;
-                setup.contract.overridden(mild).ok()?
+                setup.contract.overridden(mild).ok().map(under)
             }
             Self::Setting { name, .. } => {
-                return setup_with(
-                    target,
-                    setup,
-                    name,
-                    &Setting::find(&target.settings, name)?.default_value(),
-                );
+                setup_with(target, setup, name, &Setting::find(&target.settings, name)?.default_value())
             }
-            Self::Fault(_) | Self::Step { .. } => return None,
-        };
-        Some(Setup { lenses: Vec::new(), contract, ..setup.clone() })
+            Self::Fault(_) | Self::Step { .. } => None,
+        }
     }
 }
 

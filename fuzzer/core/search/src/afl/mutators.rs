@@ -25,6 +25,7 @@ impl Mutator<Candidate, State> for Stack {
     /// Always changes the input, so that each stage runs one execution.
     fn mutate(&mut self, state: &mut State, input: &mut Candidate) -> Result<MutationResult, Error> {
         const { assert!(BRANCHING.len() <= u16::BITS as usize, "each mutator has a bit in a candidate") };
+        debug_assert!(self.0.is_guided, "only a guided strategy plans a mutant");
         // Each mutator decides by itself whether it applies.
         for (bit, (_, change)) in BRANCHING.into_iter().enumerate() {
             let rng = Rng::new(state.rand_mut().next());

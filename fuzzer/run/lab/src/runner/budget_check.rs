@@ -36,7 +36,7 @@ struct TooShort {
 }
 
 /// At most one warning on the number of campaigns, and one on each bug's budget. `shares` is there if
-/// `--time` has set the budget.
+/// the plan was made from a target, whose budget `--time` sets.
 pub(super) fn warnings(
     session: &Session<'_>,
     experiment: &Experiment,
