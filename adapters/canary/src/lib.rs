@@ -52,6 +52,7 @@ struct PingPong {
     vocabulary: Vocabulary,
     at_bound: AtBound,
     misbehavior: Option<Misbehavior>,
+    dawdles: bool,
 }
 
 /// A node.
@@ -82,10 +83,10 @@ impl Fields for View {
 struct Count(u32);
 
 impl PingPong {
-    fn new(at_bound: AtBound, misbehavior: Option<Misbehavior>) -> Self {
+    fn new(at_bound: AtBound, misbehavior: Option<Misbehavior>, dawdles: bool) -> Self {
         let vocabulary =
             Vocabulary { nodes: 2, kinds: vec!["Count"], timers: vec!["resend"], ..Vocabulary::default() };
-        Self { vocabulary, at_bound, misbehavior }
+        Self { vocabulary, at_bound, misbehavior, dawdles }
     }
 }
 
@@ -108,6 +109,9 @@ impl System for PingPong {
 
     fn handle(&self, node: &mut Node, input: Input<Count>, cx: &mut Context<Count>) {
         let peer = 1 - cx.me();
+        if self.dawdles {
+            dawdle();
+        }
         match input {
             Input::Message { message: Count(count), .. } => {
                 node.repeats += u32::from(node.count == count);
@@ -200,9 +204,16 @@ const MISBEHAVIORS: [(&str, Misbehavior); 7] = [
 
 type Misbehavior = fn();
 
-/// The only misbehavior that leaves the process alone: a count beyond the bound is then an error, not a
-/// failure.
+/// A misbehavior that leaves the process alone: a count beyond the bound is then an error, not a failure.
 const UNSUPPORTED: &str = "calls-unsupported";
+
+/// Another one: no step hangs, but a few thousand of them outlast a short `--hang-after`.
+const DAWDLES: &str = "dawdles";
+
+#[expect(clippy::disallowed_methods, reason = "it must take this long on any machine")]
+fn dawdle() {
+    outside(|| std::thread::sleep(Duration::from_micros(300)));
+}
 
 fn deeper(depth: u64) -> u64 {
     let frame = std::hint::black_box([depth; 64]);
@@ -239,14 +250,18 @@ fn canary(name: &'static str, at_bound: AtBound) -> Target {
         let word = setup.settings.word("misbehaves");
         let misbehavior =
             MISBEHAVIORS.iter().find(|(name, _)| *name == word).map(|(_, misbehavior)| *misbehavior);
-        Ok((PingPong::new(at_bound, misbehavior), Bound { lenses, is_unsupported: word == UNSUPPORTED }))
+        let system = PingPong::new(at_bound, misbehavior, word == DAWDLES);
+        Ok((system, Bound { lenses, is_unsupported: word == UNSUPPORTED }))
     })
     .version(env!("CARGO_PKG_VERSION"))
     .contract("reorder+loss+dup")
     .properties(&[("count-bounded", "No node counts beyond the bound.")])
     .setting(Setting::words(
         "misbehaves",
-        std::iter::once("no").chain(MISBEHAVIORS.map(|(name, _)| name)).chain([UNSUPPORTED]).collect(),
+        std::iter::once("no")
+            .chain(MISBEHAVIORS.map(|(name, _)| name))
+            .chain([UNSUPPORTED, DAWDLES])
+            .collect(),
         "no",
         "what the target does to its process after some repeated messages",
     ))

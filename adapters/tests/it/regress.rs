@@ -56,6 +56,25 @@ fn a_schedule_that_kills_its_process_is_one_result() {
     assert_eq!((output.status.code(), &outcomes["fails-as-recorded"]), (Some(0), &4.into()), "{outcomes}");
 }
 
+#[test]
+#[ignore = "slow"]
+fn many_short_steps_near_a_bug_are_no_hang() {
+    let folder = Folder::new("regress-dawdles");
+    folder.expect("fuzz canary-fails --seed 1 --workers 0 --out run", 1);
+    folder.expect("keep run --bug counts", 0);
+    let path = &entries(folder.path().join("corpus/canary-fails"))
+        .into_iter()
+        .find(|it| it.extension().is_some_and(|it| it == "schedule"))
+        .unwrap();
+    let fixed = folder.read(path).replace("target canary-fails", "target canary-passes");
+    folder.write(path, fixed.replace("\ncontract ", "\nset misbehaves=dawdles\ncontract "));
+    let output = folder.run("regress --fixed counts --workers 1 --hang-after 1s");
+    assert!(
+        output.status.success() && text(&output.stdout).contains("0 of 300 neighbors fail"),
+        "{output:?}"
+    );
+}
+
 /// A schedule whose comment names a planted bug must fail with it, or it guards nothing.
 #[test]
 fn guards_fail_with_the_bugs_that_they_name() {

@@ -1,6 +1,6 @@
 //! Files a kept failure under a bug, and proposes the rules that excuse it.
 
-use super::{bench, case_of};
+use super::{bench, case_of, with_heartbeat};
 use misrule_engine::Fingerprint;
 use misrule_engine::bugs::{BUDGET, Bug, Case, Neighborhood, Rule};
 use misrule_files::bugs::{self, BugFile, State};
@@ -126,7 +126,8 @@ impl Filing {
         depth: Depth,
     ) -> Result<(), Error> {
         let load = |path| schedules::load_with(session, path, Some(loaded.target), loaded.spec.as_ref()).ok();
-        let Some(mut found) = self.as_found.as_ref().map(Path::new).and_then(load) else { return Ok(()) };
+        let Some(found) = self.as_found.as_ref().map(Path::new).and_then(load) else { return Ok(()) };
+        let mut found = with_heartbeat(found);
         let Some(case) = recorded_case(&mut found) else { return Ok(()) };
         let known = bug.as_bug(loaded.target, from_ref(loaded));
         if bench(&mut found).excuse(&[known], &case).bug().is_none() {

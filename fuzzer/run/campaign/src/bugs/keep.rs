@@ -2,6 +2,7 @@
 //! process. They try executions that no campaign has met, and any of those may abort or hang.
 
 use super::filing::{Depth, Filed, Filing};
+use super::with_heartbeat;
 use crate::corpus::job::Job;
 use crate::options::Limits;
 use misrule_files::schedules::{self, Loaded};
@@ -21,8 +22,8 @@ pub(crate) struct FileBug {
 
 impl FileBug {
     pub(crate) fn run(self, session: &Session<'_>) -> Result<Option<Filed>, Error> {
-        let mut loaded = schedules::load_with(session, self.filing.schedule(), None, self.spec.as_ref())?;
-        self.filing.file_here(session, &mut loaded, self.depth)
+        let loaded = schedules::load_with(session, self.filing.schedule(), None, self.spec.as_ref())?;
+        self.filing.file_here(session, &mut with_heartbeat(loaded), self.depth)
     }
 }
 

@@ -19,6 +19,16 @@ pub(crate) use standing::standing;
 
 use misrule_engine::bugs::{Bench, Case};
 use misrule_files::schedules::Loaded;
+use misrule_host::deadline::Deadline;
+
+/// Lets the executions of a schedule send a worker's heartbeat. The experiments on one schedule may together
+/// take far longer than `--hang-after`, which limits a single step.
+fn with_heartbeat(mut loaded: Loaded<'_>) -> Loaded<'_> {
+    let unset = Deadline::default();
+    loaded.attached = unset.wrap_target(&loaded.attached);
+    loaded.run = Box::new(unset.wrap_run(loaded.run, loaded.target.capabilities().is_slow));
+    loaded
+}
 
 fn bench<'a>(loaded: &'a mut Loaded<'_>) -> Bench<'a> {
     let Loaded { attached, setup, run, file, .. } = loaded;

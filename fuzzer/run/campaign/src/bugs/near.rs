@@ -1,6 +1,6 @@
 //! Looks for what remains of a bug among the neighbors of its schedule.
 
-use super::bench;
+use super::{bench, with_heartbeat};
 use misrule_engine::bugs::{BUDGET, Bug, NEIGHBORS};
 use misrule_files::bugs::BugFile;
 use misrule_files::schedules;
@@ -34,7 +34,7 @@ impl SearchNear {
     pub(crate) fn run(self, session: &Session<'_>) -> Result<Near, Error> {
         let Self { schedule, bug, others } = self;
         let path = Path::new(&schedule);
-        let mut loaded = schedules::load_with(session, path, None, None)?;
+        let mut loaded = with_heartbeat(schedules::load_with(session, path, None, None)?);
         let others: Vec<Bug> =
             others.iter().map(|other| other.as_bug(loaded.target, from_ref(&loaded))).collect();
         let choices = loaded.file.schedule.choices.clone();
