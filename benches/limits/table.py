@@ -27,6 +27,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 NOBODY = 65534
+INCONCLUSIVE = 2
 USAGE_ERROR = 64
 MACHINE_ERROR = 74
 SECONDS_MAX = 60
@@ -242,7 +243,9 @@ def table(misrule: Path, pattern: str, scratch: Path) -> list[str]:
             codes.append(code)
             usual = usual or after
             errors = (MACHINE_ERROR, USAGE_ERROR) if machine.is_read_only else (MACHINE_ERROR,)
-            is_fine = code in (0, 1) if len(codes) == 1 else code in (codes[0], *errors)
+            # The run is too short to judge its lenses.
+            results = (INCONCLUSIVE,) if command == "lens passed" else (0, 1)
+            is_fine = code in results if len(codes) == 1 else code in (codes[0], *errors)
             if not is_fine or "panicked" in error:
                 wrong.append(f"{command}, {machine.name}: exit {code}: {error.strip()[-300:]}")
             wrong += [f"{command}, {machine.name}: lost {path}" for path in lost(before, after, usual)]
