@@ -4,15 +4,18 @@
 usage: measure.py clone COMMIT NAME COMMAND  run a shell command in a fresh clone of a commit
        measure.py speed OLD NEW              compare the digests and the speed of two binaries, on each target
        measure.py programs OLD NEW           the same, on the examples of servers and of Maelstrom programs
+       measure.py replays OLD NEW            the same examples, if one seed gives the two binaries different campaigns
 
 Times are those of the command and all its children. Crates are downloaded before the clock starts.
 `speed` wants release builds with `--features misrule-adapters/openraft,misrule-adapters/tokio`. It runs both at once on one
 core, so that a noisy machine slows both alike. It ends with the median ratios, and fails if a digest differs.
 `programs` needs the servers that adapters/servers/README.md names, and the virtual environment of its `nats`.
+So does `replays`, in which both binaries replay the schedules that a short campaign of OLD has kept.
 """
 
 import json
 import os
+import re
 import resource
 import shlex
 import statistics
@@ -49,6 +52,8 @@ PROGRAMS = {
     "broadcast": ("process", "--executions 30 --steps-max 200 --set 'node=python3 broadcast.py'"),
 }
 PROGRAM_SEEDS = range(1, 3)
+# The executions of the campaign whose schedules `replays` uses.
+REPLAYED = 4
 
 
 @dataclass(frozen=True)
@@ -118,6 +123,30 @@ def speed(binaries: list[Path], campaigns: dict[str, tuple[Path, str]], seeds: r
         sys.exit(f"the digests differ for {', '.join(differing)}")
 
 
+def replays(binaries: list[Path], scratch: Path) -> None:
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+    print("target,schedules,old_cpu_seconds,new_cpu_seconds,equal_traces")
+    for target, (place, flags) in PROGRAMS.items():
+        directory = ROOT / "adapters" / place
+        flags = re.sub(r"--executions \d+", f"--executions {REPLAYED}", flags)
+        fuzz = f"fuzz {target} {flags} --seed 1 --workers 1 --stop-after 0 --no-minimize --quiet"
+        out = scratch / target
+        subprocess.run([binaries[0], *shlex.split(fuzz), "--out", out], cwd=directory, capture_output=True, check=False)
+        files = sorted(out.glob("corpus/*.schedule"))
+        if not files:
+            sys.exit(f"{target}: the campaign has kept no schedule")
+        replay = ["replay", "--no-trace", *map(str, files)]
+        children = [subprocess.Popen([it, *replay], cwd=directory, stdout=subprocess.PIPE, text=True) for it in binaries]
+        seconds = []
+        traces = []
+        for child in children:
+            cpu = cpu_of_children()
+            traces.append(re.findall(r"trace_hash=(\w+)", child.communicate()[0]))
+            seconds.append(cpu_of_children() - cpu)
+        equal = sum(old == new for old, new in zip(*traces, strict=True))
+        print(f"{target},{len(files)},{seconds[0]:.3f},{seconds[1]:.3f},{equal}", flush=True)
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as directory:
         scratch = Path(directory)
@@ -130,6 +159,8 @@ def main() -> None:
             case ["programs", old, new]:
                 campaigns = {name: (ROOT / "adapters" / place, flags) for name, (place, flags) in PROGRAMS.items()}
                 speed([Path(old).resolve(), Path(new).resolve()], campaigns, PROGRAM_SEEDS, scratch)
+            case ["replays", old, new]:
+                replays([Path(old).resolve(), Path(new).resolve()], scratch)
             case _:
                 sys.exit(__doc__)
 
