@@ -7,6 +7,9 @@ use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+/// The parser takes over 60 times a file's size in memory. Files that people write are far below this.
+const BYTES_MAX: usize = 1 << 20;
+
 /// A value with its position.
 pub type Value<'a> = Spanned<DeValue<'a>>;
 
@@ -23,8 +26,11 @@ impl<'a> Source<'a> {
     /// The top-level table.
     ///
     /// # Errors
-    /// The text is not TOML. The message quotes no value, since a value may hold a password.
+    /// The text is too large, or not TOML. The message quotes no value, since a value may hold a password.
     pub fn parse(&self) -> Result<DeTable<'a>, Error> {
+        if self.text.len() > BYTES_MAX {
+            return Err(Error::Input(format!("{}: larger than {} MiB", self.name, BYTES_MAX >> 20)));
+        }
         DeTable::parse(self.text).map(Spanned::into_inner).map_err(|error| {
             let at = error.span().unwrap_or_default();
             let problem = error.message().trim_end().replace('\n', "; ");

@@ -1,10 +1,16 @@
 //! Reads input files, and writes output files atomically.
 
+mod output;
+
+pub use output::Report;
+
 use crate::exit::Error;
 use crate::session::Session;
 use crate::text::decode;
 pub use crate::text::place;
 use misrule_world::text::TEXT_BYTES_MAX;
+use rustix::fs::{CWD, RenameFlags, renameat_with};
+use rustix::io::Errno;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
@@ -57,6 +63,36 @@ pub fn write(path: &Path, text: &str) -> Result<(), Error> {
     replace(path, text, &mut File::sync_all).map_err(|error| unwritten(path, &error))
 }
 
+/// Like [`write()`], but it replaces nothing, even a file that another process has only just made.
+///
+/// # Errors
+/// The path exists, or writing failed.
+pub fn write_new(path: &Path, text: &str) -> Result<(), Error> {
+    put(path, text, &mut File::sync_all, &|part| rename_new(part, path))
+        .map_err(|error| unwritten(path, &error))
+}
+
+/// Renames a file or a directory, unless `to` exists.
+///
+/// # Errors
+/// It exists, or renaming failed.
+pub fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
+    match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
+        // Some file systems, such as NFS, lack the flag.
+        Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => match to.symlink_metadata() {
+            Ok(_) => Err(Errno::EXIST.into()),
+            Err(_) => fs::rename(from, to),
+        },
+        result => Ok(result?),
+    }
+}
+
+/// Waits until no other process has locked the directory, and locks it until the result is dropped. `None` if
+/// it cannot be opened, or its file system has no locks.
+pub fn lock(directory: &Path) -> Option<File> {
+    File::open(Path::new(".").join(directory)).ok().filter(|file| file.lock().is_ok())
+}
+
 /// Like [`write()`], for a file that the user has already: a link stays a link, and the file keeps its
 /// permissions.
 ///
@@ -66,8 +102,11 @@ pub fn rewrite(path: &Path, text: &str) -> Result<(), Error> {
     let problem = |error| unwritten(path, &error);
     let real = fs::canonicalize(path).map_err(problem)?;
     let permissions = fs::metadata(&real).map_err(problem)?.permissions();
-    write(&real, text)?;
-    fs::set_permissions(&real, permissions).map_err(problem)
+    let rename = |part: &Path| {
+        fs::set_permissions(part, permissions.clone())?;
+        fs::rename(part, &real)
+    };
+    put(&real, text, &mut File::sync_all, &rename).map_err(problem)
 }
 
 /// Like [`write()`] without the syncs, for files that are rewritten every second. A power failure may leave
@@ -83,8 +122,17 @@ fn unwritten(path: &Path, error: &io::Error) -> Error {
     Error::Write(format!("cannot write {}: {error}", path.display()))
 }
 
-/// Writes a temporary file, syncs it, renames it to `path`, and syncs the directory.
 fn replace(path: &Path, text: &str, sync: &mut dyn FnMut(&File) -> io::Result<()>) -> io::Result<()> {
+    put(path, text, sync, &|part| fs::rename(part, path))
+}
+
+/// Writes a temporary file, syncs it, lets `rename` move it to `path`, and syncs the directory.
+fn put(
+    path: &Path,
+    text: &str,
+    sync: &mut dyn FnMut(&File) -> io::Result<()>,
+    rename: &dyn Fn(&Path) -> io::Result<()>,
+) -> io::Result<()> {
     // Some network and FUSE file systems cannot sync.
     let mut sync = |file: &File| match sync(file) {
         Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::Unsupported) => Ok(()),
@@ -93,7 +141,7 @@ fn replace(path: &Path, text: &str, sync: &mut dyn FnMut(&File) -> io::Result<()
     let (part, mut file) = create_part(path)?;
     let written = file.write_all(text.as_bytes()).and_then(|()| sync(&file));
     drop(file);
-    written.and_then(|()| fs::rename(&part, path)).inspect_err(|_| {
+    written.and_then(|()| rename(&part)).inspect_err(|_| {
         // On a full disk, the next file may need the space.
         let _ = fs::remove_file(&part);
     })?;
@@ -131,7 +179,7 @@ pub fn part(path: &Path) -> PathBuf {
 }
 
 /// Checks that a result can be written to a file that does not exist yet. Commands call this before they
-/// work, so that no work is lost.
+/// work, so that no work is lost, and [`write_new`] afterward.
 ///
 /// # Errors
 /// It exists, or its directory is missing or not writable.
@@ -144,42 +192,11 @@ pub fn check_new(session: &Session<'_>, shown: &Path) -> Result<(), Error> {
     check_directory_of(&path).map_err(|error| problem(error.to_string()).caused_by(&error))
 }
 
-/// A file that a command replaces when its work is done.
-pub struct Report(PathBuf);
-
-impl Report {
-    /// Checks that the file can be written. It creates no directory yet, since one may be that of `--out`,
-    /// which must be new.
-    ///
-    /// # Errors
-    /// It is a directory, or the nearest directory above it is not writable.
-    pub fn check(session: &Session<'_>, shown: &Path) -> Result<Self, Error> {
-        let path = session.at(shown);
-        let is_new = |it: &&Path| !it.as_os_str().is_empty() && !it.exists();
-        let checked = if path.is_dir() {
-            Err(ErrorKind::IsADirectory.into())
-        } else {
-            let first = path.ancestors().take_while(is_new).last().unwrap_or(&path);
-            check_directory_of(first)
-        };
-        checked.map_err(|error| unwritten(shown, &error))?;
-        Ok(Self(path))
-    }
-
-    /// Writes the file, and creates its directories.
-    ///
-    /// # Errors
-    /// Writing failed.
-    pub fn write(&self, text: &str) -> Result<(), Error> {
-        self.0.parent().map_or(Ok(()), fs::create_dir_all).map_err(|error| unwritten(&self.0, &error))?;
-        write(&self.0, text)
-    }
-}
-
-/// A path quoted for a shell.
-pub fn quoted(path: &str) -> String {
+/// An argument of a command, quoted for a shell.
+pub fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+=:@".contains(c);
-    if path.chars().all(plain) { path.to_owned() } else { format!("'{}'", path.replace('\'', "'\\''")) }
+    let is_plain = !word.is_empty() && word.chars().all(plain);
+    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', "'\\''")) }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-use super::{replace, rewrite, write, write_unsynced};
+use super::{rename_new, replace, rewrite, write, write_new, write_unsynced};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -71,4 +71,17 @@ fn rewriting_keeps_links_and_permissions() {
     assert!(link.is_symlink());
     assert_eq!(fs::read_to_string(&file).unwrap(), "new");
     assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+}
+
+#[test]
+fn a_new_file_replaces_nothing() {
+    let (directory, file) = with_file();
+    let [link, empty, full] = ["link", "empty", "full"].map(|name| directory.path().join(name));
+    std::os::unix::fs::symlink("nowhere", &link).unwrap();
+    assert!(write_new(&file, "new").is_err() && write_new(&link, "new").is_err());
+    assert_eq!((text(&file), link.is_symlink(), files(&directory)), ("old".to_owned(), true, 2));
+    fs::create_dir(&empty).unwrap();
+    fs::create_dir(&full).unwrap();
+    write_new(&full.join("file"), "new").unwrap();
+    assert_eq!(rename_new(&full, &empty).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
 }

@@ -5,7 +5,9 @@ use crate::files::read_text;
 use crate::session::Session;
 use crate::text::place;
 use crate::toml_file::{self, Source, Value};
+use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
 use toml::de::DeTable;
 
 /// The key of the tables. With single brackets, it is the name of a campaign.
@@ -19,14 +21,16 @@ pub struct WrittenScenario {
     /// Its stages.
     pub stages: Vec<String>,
     file: String,
-    /// The line and the column at which the text of each stage begins.
-    places: Vec<(usize, usize)>,
+    /// The text of the file, which all its scenarios share.
+    text: Arc<str>,
+    /// The byte at which the text of each stage begins. Only an error counts the lines before it.
+    starts: Vec<usize>,
 }
 
 impl WrittenScenario {
     /// An error at a byte of a stage, which counts from 0.
     pub fn error(&self, stage: usize, offset: usize, problem: &str) -> Error {
-        let (line, column) = self.places[stage];
+        let (line, column) = place(&self.text, self.starts[stage]);
         let (lines, columns) = place(&self.stages[stage], offset);
         let column = if lines == 1 { column + columns - 1 } else { columns };
         Error::Input(format!("{}:{}:{column}: {problem}", self.file, line + lines - 1))
@@ -43,15 +47,17 @@ pub(super) fn is_scenarios(key: &str, value: &Value<'_>) -> bool {
 /// # Errors
 /// The first mistake, with its position.
 pub fn scenarios_in(session: &Session<'_>, path: &Path) -> Result<Vec<WrittenScenario>, Error> {
-    let source = Source { name: &path.display().to_string(), text: &read_text(session, path)? };
+    let text: Arc<str> = read_text(session, path)?.into();
+    let source = Source { name: &path.display().to_string(), text: &text };
     let file = source.parse()?;
     let lists = file.iter().filter(|(key, value)| is_scenarios(key.get_ref(), value));
-    let mut all: Vec<WrittenScenario> = Vec::new();
+    let mut all = Vec::new();
+    let mut names = BTreeSet::new();
     for entry in lists.filter_map(|(_, value)| value.get_ref().as_array()).flatten() {
         let problem = "a scenario is a table below a line [[scenario]], with `name` and `stages`";
         let table = entry.get_ref().as_table().ok_or_else(|| source.error(&entry.span(), problem))?;
-        let scenario = read(&source, entry, table)?;
-        if all.iter().any(|known| known.name == scenario.name) {
+        let scenario = read(&source, &text, entry, table)?;
+        if !names.insert(scenario.name.clone()) {
             return Err(
                 source.error(&entry.span(), &format!("a second scenario is named `{}`", scenario.name))
             );
@@ -61,7 +67,12 @@ pub fn scenarios_in(session: &Session<'_>, path: &Path) -> Result<Vec<WrittenSce
     Ok(all)
 }
 
-fn read(source: &Source<'_>, entry: &Value<'_>, table: &DeTable<'_>) -> Result<WrittenScenario, Error> {
+fn read(
+    source: &Source<'_>,
+    text: &Arc<str>,
+    entry: &Value<'_>,
+    table: &DeTable<'_>,
+) -> Result<WrittenScenario, Error> {
     const KEYS: [&str; 2] = ["name", "stages"];
     source.check_keys(table)?;
     if let Some(key) = table.keys().find(|key| !KEYS.contains(&toml_file::key(key.get_ref()).as_str())) {
@@ -85,19 +96,15 @@ fn read(source: &Source<'_>, entry: &Value<'_>, table: &DeTable<'_>) -> Result<W
         name: name.to_owned(),
         stages: Vec::new(),
         file: source.name.to_owned(),
-        places: Vec::new(),
+        text: Arc::clone(text),
+        starts: Vec::new(),
     };
-    // Counting lines from the start for each stage would take quadratic time.
-    let mut counted = (0, 0);
     for stage in list.ok_or_else(|| source.error(&stages.span(), problem))? {
         let text = stage.get_ref().as_str().ok_or_else(|| source.error(&stage.span(), problem))?;
         // A string with escapes does not occur in the file, so its positions are only close.
         let start = stage.span().start + source.text[stage.span()].find(text).unwrap_or(1);
-        let (from, lines_before) = counted;
-        let (line, column) = place(&source.text[from..], start - from);
-        counted = (source.text[..start].rfind('\n').map_or(0, |at| at + 1), lines_before + line - 1);
         scenario.stages.push(text.to_owned());
-        scenario.places.push((lines_before + line, column));
+        scenario.starts.push(start);
     }
     Ok(scenario)
 }
