@@ -120,3 +120,60 @@ fn pruning_spares_a_failure_without_a_record_and_the_coverage_corpus() {
     night_of(&sandbox, &sound, 5, &format!("--keep-runs 1 --corpus {covered}/corpus"));
     assert!(sandbox.0.join(pending).exists() && sandbox.0.join(covered).join("corpus").exists());
 }
+
+#[test]
+fn pruning_deletes_only_what_this_campaign_has_named_and_written() {
+    let sandbox = Sandbox::new();
+    let code = store::<LOSES_AT_RESTART>();
+    let mut spared = vec![
+        night_of(&sandbox, &code, 1, "--out runs/store/for-the-paper") + "/manifest.json",
+        night_of(&sandbox, &store::<0>(), 1, "--faults none") + "/manifest.json",
+    ];
+    for file in
+        ["notes.md", "failures/notes.md", "FAILURE/notes.md", "corpus/mine.schedule", "state/notes.md"]
+    {
+        let run = night_of(&sandbox, &code, 2, "");
+        let failure = std::fs::read_dir(sandbox.0.join(&run).join("failures")).unwrap().next().unwrap();
+        let failure = format!("failures/{}", failure.unwrap().file_name().display());
+        let path = format!("{run}/{}", file.replace("FAILURE", &failure));
+        sandbox.write(&path, "mine");
+        spared.extend([path, format!("{run}/{failure}/failure.html")]);
+    }
+    let plain = night_of(&sandbox, &code, 3, "");
+    sandbox.run_with(&code, &format!("{NIGHT} --keep-runs 1")).expect_out(1, "\npruned     1 earlier run\n");
+    assert!(!sandbox.0.join(plain).exists());
+    for path in spared {
+        assert!(sandbox.0.join(&path).exists(), "{path}");
+    }
+}
+
+#[test]
+fn a_failure_is_a_repeat_only_with_the_same_message_schedule_and_log() {
+    let code = store::<LOSES_AT_RESTART>();
+    for (file, old, new) in [
+        ("failure.json", "\"message\": \"", "\"message\": \"another "),
+        ("minimized.schedule", "\ncrash ", "\ntimer 1 Pull\ncrash "),
+        ("log.txt", "", "KeyError\n"),
+    ] {
+        let sandbox = Sandbox::new();
+        let told = sandbox.run_with(&code, &format!("{NIGHT} --json")).json();
+        let path = told["failures"][0]["path"].as_str().unwrap().replace("minimized.schedule", file);
+        sandbox.write(&path, &sandbox.read(&path).replacen(old, new, 1));
+        night_of(&sandbox, &code, 2, "--keep-runs 1");
+        assert!(sandbox.0.join(path).exists(), "{file}");
+    }
+}
+
+#[test]
+fn pruning_finishes_one_that_was_killed_and_spares_a_run_that_is_starting() {
+    let sandbox = Sandbox::new();
+    let sound = store::<0>();
+    let starting = night_of(&sandbox, &sound, 1, "");
+    let manifest = format!("{starting}/manifest.json");
+    sandbox.write(&manifest, &sandbox.read(&manifest).replace("\"end\"", "\"later\""));
+    _ = std::fs::remove_file(sandbox.0.join(&starting).join("status.json"));
+    let torn = "runs/store/20200101T010000Z-abcd.pruned";
+    sandbox.write(&format!("{torn}/failures/0001-a-01234567/log.txt"), "");
+    night_of(&sandbox, &sound, 2, "--keep-runs 1");
+    assert!(sandbox.0.join(starting).exists() && !sandbox.0.join(torn).exists());
+}

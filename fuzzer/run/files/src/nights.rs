@@ -4,26 +4,39 @@
 
 use crate::described::Tie;
 use crate::failures::Record;
-use crate::folder::{Folder, directories};
+use crate::folder::contents::Contents;
+use crate::folder::{Folder, MINIMIZED, directories, is_run_name};
 use crate::migrate::Layout;
 use crate::progress::{read, read_status};
 use misrule_host::clock::day_of;
 use misrule_host::exit::Error;
+use misrule_host::files::lock;
 use misrule_host::session::Session;
+use misrule_models::stable_hash;
 use serde_json::Value;
-use std::fs;
-use std::io::ErrorKind;
+use std::collections::BTreeSet;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-/// The parts of a run directory that only a resumed campaign needs, and that take most of its space.
-const BULK: [&str; 2] = ["state", "corpus"];
+/// The ending of a run that is being deleted. If that is cut short, the next pruning finishes it.
+const PRUNED: &str = "pruned";
+/// The keys of a manifest that tell campaigns without a name apart.
+const SUBJECT: [&str; 4] = ["settings", "contract", "faults", "goal"];
+/// A run without a status may be starting for this long. Servers take minutes at most.
+const START_MAX: Duration = Duration::from_hours(1);
 
 /// A run directory below `runs/TARGET`.
 struct Night {
     path: PathBuf,
     /// When it began, as its manifest has it.
     start: String,
-    records: Vec<Record>,
+    /// The manifest's values of [`SUBJECT`].
+    subject: [Value; 4],
+    has_ended: bool,
+    /// The record and the directory of each failure.
+    failures: Vec<(Record, PathBuf)>,
     /// Whether a failure has no record, as when the run was killed before it had minimized that.
     has_unknown_failure: bool,
 }
@@ -32,24 +45,55 @@ impl Night {
     /// `None` for a directory that no campaign has made.
     fn read(path: PathBuf) -> Option<Self> {
         let manifest: Value = serde_json::from_slice(&read(&path.join("manifest.json")).ok()?).ok()?;
-        let failures = path.join(Layout::of(&path).failures);
-        let names = directories(&failures);
-        let records: Vec<Record> =
-            names.iter().filter_map(|name| Record::read(&failures.join(name))).collect();
-        let has_unknown_failure = records.len() < names.len();
-        Some(Self { start: manifest["start"].as_str()?.to_owned(), records, has_unknown_failure, path })
+        let parent = path.join(Layout::of(&path).failures);
+        let names = directories(&parent);
+        let paths = names.iter().map(|name| parent.join(name));
+        let failures: Vec<_> = paths.filter_map(|path| Some((Record::read(&path)?, path))).collect();
+        Some(Self {
+            start: manifest["start"].as_str()?.to_owned(),
+            subject: SUBJECT.map(|key| manifest[key].clone()),
+            has_ended: !manifest["end"].is_null(),
+            has_unknown_failure: failures.len() < names.len(),
+            failures,
+            path,
+        })
     }
 
     fn is_running(&self) -> bool {
-        read_status(&self.path).is_ok_and(|(status, age)| status.is_running(age))
+        // A paused campaign writes no status, but holds this lock.
+        let lock = File::open(self.path.join("state/.lock")).map(|file| file.try_lock_shared());
+        let age = || self.path.join("manifest.json").metadata().ok()?.modified().ok()?.elapsed().ok();
+        let is_starting = || !self.has_ended && age().is_none_or(|age| age < START_MAX);
+        matches!(lock, Ok(Err(TryLockError::WouldBlock)))
+            || read_status(&self.path).map_or_else(|_| is_starting(), |(status, age)| status.is_running(age))
     }
 
     fn holds(&self, real_path: &Path) -> bool {
         self.path.canonicalize().is_ok_and(|own| real_path.starts_with(own))
     }
+
+    /// Whether nothing of its failures is lost with it, because each belongs to a known bug, or has its
+    /// [`evidence`] in a later run.
+    fn is_repeated(&self, later: &BTreeSet<u64>) -> bool {
+        let is_safe = |failure: &(Record, PathBuf)| {
+            failure.0.known && failure.0.bug.is_some()
+                || evidence(failure).is_some_and(|hash| later.contains(&hash))
+        };
+        !self.has_unknown_failure && self.failures.iter().all(is_safe)
+    }
 }
 
-/// Whether two reports are probably of one bug. This only dates them, and never decides an exit code.
+/// A hash of what a report shows: its message, its schedule and the nodes' log. Two bugs may share any one of
+/// those, and a fingerprint too. Each night has another seed, so that is left out.
+fn evidence((record, directory): &(Record, PathBuf)) -> Option<u64> {
+    let schedule = read(&directory.join(MINIMIZED)).ok()?;
+    let lines = schedule.split(|byte| *byte == b'\n').filter(|line| !line.starts_with(b"seed "));
+    let log = read(&directory.join("log.txt")).ok();
+    let Record { checker, property, detail, message, .. } = record;
+    Some(stable_hash(&([checker, property, detail, message], lines.collect::<Vec<_>>(), log)))
+}
+
+/// Whether two reports are probably of one bug. This only dates them, and decides nothing else.
 fn is_alike(one: &Record, other: &Record) -> bool {
     let are_minimal = one.minimal && other.minimal;
     // An open bug or the base may excuse one failure of a property, and not another.
@@ -61,8 +105,9 @@ fn is_alike(one: &Record, other: &Record) -> bool {
 #[derive(Default)]
 pub struct Nights {
     all: Vec<Night>,
-    /// Whether the present run is in the same directory. One elsewhere takes the place of none.
-    is_beside: bool,
+    /// The present run, if it is in the same directory. One elsewhere takes the place of none.
+    own: Option<PathBuf>,
+    is_named: bool,
 }
 
 impl Nights {
@@ -77,48 +122,61 @@ impl Nights {
         let paths = directories(&runs).into_iter().map(|run| runs.join(run)).filter(is_other);
         let mut all: Vec<Night> = paths.filter_map(Night::read).collect();
         all.sort_by(|one, other| other.start.cmp(&one.start));
-        Self { all, is_beside: own.as_deref().and_then(Path::parent) == runs.canonicalize().ok().as_deref() }
+        let own = own.filter(|own| own.parent() == runs.canonicalize().ok().as_deref());
+        Self { all, own, is_named: name.is_some() }
     }
 
     /// The day on which one of these runs first had a failure like this one.
     pub fn first_seen(&self, record: &Record) -> Option<String> {
         let days = |night: &Night| {
-            let alike = night.records.iter().filter(|earlier| is_alike(earlier, record));
+            let alike = night.failures.iter().map(|it| &it.0).filter(|earlier| is_alike(earlier, record));
             alike.filter_map(|earlier| earlier.first_seen.clone().or_else(|| day_of(&night.start))).min()
         };
         self.all.iter().filter_map(days).min()
     }
 
-    /// Deletes all but the newest runs, so that `count` remain with the present one, whose failures are
-    /// `own`. Returns how many it deleted. A run keeps its reports while one of its new failures is in no
-    /// later run. A run stays whole if it holds the campaign's `corpus`, which is a canonical path.
+    /// Deletes all but the newest runs that misrule has named, so that `count` remain with the present one,
+    /// whose failures are `own`. Returns how many it deleted. A run keeps its reports if the user has put a
+    /// file into it, or if one of its failures would be lost. A run stays whole if it holds the campaign's
+    /// `corpus`, which is a canonical path.
     pub fn prune(&self, count: usize, own: &[&Record], corpus: Option<&Path>) -> Result<usize, Error> {
-        let mut kept: Vec<&Night> = Vec::new();
+        let Some(runs) = self.own.as_deref().and_then(Path::parent) else { return Ok(0) };
+        // Two campaigns must not each delete a failure because the other's run has it.
+        let _lock = lock(runs);
+        let Some(present) = self.own.clone().and_then(Night::read) else { return Ok(0) };
+        let is_own = |(record, _): &&(Record, PathBuf)| own.iter().any(|it| it.id == record.id);
+        let mut later: BTreeSet<u64> = present.failures.iter().filter(is_own).filter_map(evidence).collect();
+        let is_earlier = |night: &&Night| {
+            night.path.file_name().is_some_and(|name| is_run_name(&name.to_string_lossy()))
+                && (self.is_named || night.subject == present.subject)
+        };
         let mut deleted = 0;
-        for (newer, night) in (1..).zip(&self.all).filter(|_| self.is_beside) {
-            let is_repeated = |record: &Record| {
-                let mut later = own.iter().copied().chain(kept.iter().flat_map(|later| &later.records));
-                later.any(|it| is_alike(it, record))
-            };
-            if newer < count || night.is_running() || corpus.is_some_and(|corpus| night.holds(corpus)) {
-                kept.push(night);
-            } else if !night.has_unknown_failure && night.records.iter().all(|it| it.known || is_repeated(it))
-            {
-                remove(&night.path)?;
-                deleted += 1;
-            } else {
-                BULK.iter().try_for_each(|name| remove(&night.path.join(name)))?;
-                kept.push(night);
+        for (newer, night) in (1..).zip(self.all.iter().filter(is_earlier)) {
+            if newer >= count && !night.is_running() && !corpus.is_some_and(|corpus| night.holds(corpus)) {
+                let contents = Contents::of(&night.path);
+                if !contents.has_others && night.is_repeated(&later) {
+                    removed(&night.path, fs::rename(&night.path, night.path.with_extension(PRUNED)))?;
+                    deleted += 1;
+                    continue;
+                }
+                removed(&night.path, contents.remove_bulk())?;
+            }
+            later.extend(night.failures.iter().filter_map(evidence));
+        }
+        for name in directories(runs) {
+            if name.split_once('.').is_some_and(|(run, ending)| is_run_name(run) && ending == PRUNED) {
+                let run = runs.join(name);
+                removed(&run, Contents::of(&run).remove_all())?;
             }
         }
         Ok(deleted)
     }
 }
 
-fn remove(directory: &Path) -> Result<(), Error> {
-    match fs::remove_dir_all(directory) {
+fn removed(run: &Path, result: io::Result<()>) -> Result<(), Error> {
+    match result {
         Err(error) if error.kind() != ErrorKind::NotFound => {
-            Err(Error::Write(format!("cannot remove {}: {error}", directory.display())))
+            Err(Error::Write(format!("cannot prune {}: {error}", run.display())))
         }
         _ => Ok(()),
     }

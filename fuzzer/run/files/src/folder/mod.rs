@@ -1,16 +1,18 @@
 //! Run directories: every file is written under a temporary name and renamed, so that a run that is killed at
 //! any moment leaves whole files.
 
+pub(crate) mod contents;
 mod layout;
 mod name;
 
 pub use layout::{AS_FOUND, FAILURES, INCONCLUSIVE, MINIMIZED};
 pub use name::{Name, SAFE_MAX, failure_id, id, safe};
 
+use crate::progress;
 use misrule_host::clock;
 use misrule_host::exit::Error;
-use misrule_host::files::part;
-pub use misrule_host::files::{check_new, read, write};
+pub use misrule_host::files::{check_new, read, write, write_new};
+use misrule_host::files::{part, rename_new};
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use std::fs;
@@ -81,21 +83,24 @@ impl Folder {
         Ok(Self { shown: shown.to_owned(), path, given })
     }
 
-    /// Points the link `latest` at this directory, unless the user named the directory. Errors are ignored,
-    /// because nothing depends on the link.
+    /// Points the link `latest` at this directory, unless the user named the directory, or has put something
+    /// else in place of the link. Errors are ignored, because nothing depends on the link.
     pub fn set_latest(&self) {
         if let (false, Some(parent), Some(name)) = (self.given, self.path.parent(), self.path.file_name()) {
-            let link = part(&parent.join("latest"));
-            let _ = std::os::unix::fs::symlink(name, &link)
-                .and_then(|()| fs::rename(&link, parent.join("latest")));
+            let latest = parent.join("latest");
+            let is_ours = latest.read_link().is_ok_and(|run| run.to_str().is_some_and(is_run_name));
+            let link = part(&latest);
+            let rename = |()| if is_ours { fs::rename(&link, &latest) } else { rename_new(&link, &latest) };
+            let _ = std::os::unix::fs::symlink(name, &link).and_then(rename);
             let _ = fs::remove_file(link);
         }
     }
 
     /// Whether misrule made this run directory on this machine.
     pub(crate) fn is_made_here(path: &Path) -> bool {
-        origin(path)
-            .is_ok_and(|origin| fs::read(path.join(ORIGIN)).is_ok_and(|found| found == origin.as_bytes()))
+        origin(path).is_ok_and(|origin| {
+            progress::read(&path.join(ORIGIN)).is_ok_and(|found| found == origin.as_bytes())
+        })
     }
 
     /// Where the directory of a failure is.
@@ -120,6 +125,17 @@ impl Folder {
         }
         None
     }
+}
+
+/// Whether a name has the form that [`Folder::create`] gives a run: `20261201T053411Z-09af`.
+pub(crate) fn is_run_name(name: &str) -> bool {
+    const FORM: &[u8] = b"ddddddddTddddddZ-xxxx";
+    let fits = |(byte, form): (u8, &u8)| match form {
+        b'd' => byte.is_ascii_digit(),
+        b'x' => byte.is_ascii_hexdigit(),
+        _ => byte == *form,
+    };
+    name.len() == FORM.len() && name.bytes().zip(FORM).all(fits)
 }
 
 /// A token that differs between a directory and its copy, and that the author of an archive cannot predict.
