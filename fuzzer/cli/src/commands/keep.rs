@@ -3,7 +3,7 @@
 use super::{SpecFlags, word, write_json};
 use crate::exit::Error;
 use crate::failures::Record;
-use crate::folder::{AS_FOUND, MINIMIZED, SAFE_MAX, safe, write};
+use crate::folder::{AS_FOUND, MINIMIZED, SAFE_MAX, safe, write_new};
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::{named, shown};
@@ -17,7 +17,7 @@ use misrule_files::described::{Described, Tie};
 use misrule_files::listing::schedules_in;
 use misrule_files::spec::Spec;
 use misrule_host::clock::{day_of, today};
-use misrule_host::files::read_text;
+use misrule_host::files::{quoted, read_text};
 use misrule_host::project;
 use misrule_report::terminal::clean;
 use misrule_world::{Comment, CommentPlace, Expectation};
@@ -53,7 +53,7 @@ pub(super) struct Arguments {
     /// The bug that the failure belongs to, which may be a new one [default: the name of the file]
     #[arg(long, value_name = "NAME")]
     bug: Option<String>,
-    /// The bug's place in your tracker
+    /// The bug's place in your tracker. It replaces the link of a bug only if you name that bug
     #[arg(long, value_name = "URL")]
     link: Option<String>,
     /// What the schedule shows [default: the failure's message]
@@ -79,7 +79,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     for source in &sources {
         let kept = keep(arguments, session, source, is_run);
         if crate::interrupt::requested() {
-            session.warn("interrupted: the last schedule may lack its bug, and `keep FILE` gives it one")?;
+            session.warn("interrupted: the last schedule may lack its bug; run the same command again")?;
             return Ok(crate::exit::INTERRUPTED);
         }
         all.extend(kept?);
@@ -167,18 +167,28 @@ fn keep(
         |path: &PathBuf| session.at(path).canonicalize().ok() == session.at(source).canonicalize().ok();
     let in_place = own.filter(|path| scenario.is_none() && is_same(path));
     let kept = in_place.clone().unwrap_or_else(|| in_corpus(&corpus, &name));
+    let needs_bug = property.is_some() && scenario.is_none();
     if in_place.is_none() {
-        if session.at(&kept).symlink_metadata().is_ok() {
+        // A mistake in the file of a bug must not leave this schedule without one.
+        let bugs = bugs::in_directory(session, &corpus)?;
+        add_comment(session, &mut loaded, source, arguments.comment.clone().or(shown));
+        let text = loaded.text();
+        // A killed `keep` may have left the schedule without its bug.
+        let is_unfinished = || {
+            let is_same = |old: String| old == text || arguments.comment.is_none() && is_copy(&old, &text);
+            needs_bug
+                && !bugs.iter().any(|bug| bug.lists(&kept.display().to_string()))
+                && read_text(session, &kept).is_ok_and(is_same)
+        };
+        if session.at(&kept).symlink_metadata().is_err() {
+            copy(session, &kept, &text)?;
+        } else if !is_unfinished() {
             let text = format!("{} exists; choose another name with --name", kept.display());
             return if of_run { Ok(None) } else { Err(Error::Usage(text)) };
         }
-        // A mistake in the file of a bug must not leave this schedule without one.
-        bugs::in_directory(session, &corpus)?;
-        let comment = arguments.comment.clone().or(shown);
-        copy(session, &mut loaded, source, &kept, comment)?;
     }
     object["file"] = kept.display().to_string().into();
-    if property.is_some() && scenario.is_none() {
+    if needs_bug {
         object["bug"] = file_under_bug(arguments, session, &mut loaded, source, &kept)?.into();
     }
     Ok(Some(object))
@@ -225,6 +235,17 @@ fn file_under_bug(
         let advice = "if its guards fail, restore them from before the fix";
         session.warn(&format!("the bug {} is open again; {advice}", bug.name))?;
     }
+    if let Some(link) = arguments.link.as_ref().filter(|link| **link != bug.link) {
+        let schedule = quoted(&kept.display().to_string());
+        session.warn(&format!(
+            "the failure joins the bug {}, which keeps its link {}; if it is another bug, run `{} keep \
+             {schedule} --link {} --bug NAME`",
+            bug.name,
+            bug.link,
+            session.name,
+            quoted(link)
+        ))?;
+    }
     if !arguments.json {
         let already = format!("excuses {} already", clean(&file));
         let what = if added.is_empty() { &already } else { "now excuses a failure of" };
@@ -242,14 +263,8 @@ fn file_under_bug(
     Ok(Some(bug.name))
 }
 
-/// Writes the schedule to `kept`, with a comment.
-fn copy(
-    session: &mut Session<'_>,
-    loaded: &mut Loaded<'_>,
-    source: &Path,
-    kept: &Path,
-    comment: Option<String>,
-) -> Result<(), Error> {
+/// Gives the schedule this comment, or else one that says how it fails.
+fn add_comment(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path, comment: Option<String>) {
     let message = Record::read(&session.at(source).with_file_name(""));
     let message = message.map(|record| shown::split(&record.checker, &record.message).0.to_owned());
     let breaks = match &loaded.file.header.expect {
@@ -259,12 +274,15 @@ fn copy(
     if let Some(text) = comment.or(message).or(breaks) {
         loaded.file.comments.insert(0, Comment { after: 0, place: CommentPlace::OwnLine, text });
     }
-    if let Some(copy) = copy_beside(session, kept, &loaded.text()) {
+}
+
+fn copy(session: &mut Session<'_>, kept: &Path, text: &str) -> Result<(), Error> {
+    if let Some(copy) = copy_beside(session, kept, text) {
         session.warn(&format!("{} already has this schedule; delete one of the two", copy.display()))?;
     }
     let path = session.at(kept);
     path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-    write(&path, &loaded.text())
+    write_new(&path, text)
 }
 
 fn in_corpus(corpus: &Path, name: &str) -> PathBuf {
@@ -293,20 +311,29 @@ fn tie_to_project(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path)
     project
 }
 
-/// A schedule in the directory of `kept` that equals `text`, apart from comment lines.
-fn copy_beside(session: &Session<'_>, kept: &Path, text: &str) -> Option<PathBuf> {
+/// Whether two schedules are equal, apart from comment lines.
+fn is_copy(one: &str, other: &str) -> bool {
     fn lines(text: &str) -> impl Iterator<Item = &str> {
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
     }
+    lines(one).eq(lines(other))
+}
+
+/// A copy of `text` in the directory of `kept`.
+fn copy_beside(session: &Session<'_>, kept: &Path, text: &str) -> Option<PathBuf> {
     let others = schedules_in(session, kept.parent()?).ok()?;
-    others.into_iter().find(|path| read_text(session, path).is_ok_and(|other| lines(&other).eq(lines(text))))
+    others.into_iter().find(|path| read_text(session, path).is_ok_and(|other| is_copy(&other, text)))
 }
 
 /// The default name, with a number if another schedule has it: two bugs may share a fingerprint.
 fn free_name(session: &Session<'_>, loaded: &Loaded<'_>, corpus: &Path, property: &str, id: &str) -> String {
     let has_another = |name: &str| {
         let path = in_corpus(corpus, name);
-        let is_same = |kept: Loaded<'_>| kept.file.schedule == loaded.file.schedule;
+        let is_same = |Loaded { file, setup, .. }: Loaded<'_>| {
+            file.schedule == loaded.file.schedule
+                && setup.settings == loaded.setup.settings
+                && setup.contract == loaded.setup.contract
+        };
         session.at(&path).exists() && !schedules::load_with(session, &path, None, None).is_ok_and(is_same)
     };
     let mut name = default_name(property, id);

@@ -11,7 +11,7 @@ use misrule_engine::bugs::Case;
 use misrule_files::bugs::{self, BugFile, State};
 use misrule_files::schedules::{self, Loaded};
 use misrule_host::exit::{Error, OK};
-use misrule_host::files::{rewrite, write};
+use misrule_host::files::write_new;
 use misrule_host::session::Session;
 use misrule_world::{Expectation, Schedule};
 use std::collections::BTreeSet;
@@ -34,13 +34,15 @@ pub fn bugs_of(session: &Session<'_>, schedules: &[PathBuf]) -> Result<Vec<BugFi
 pub fn close_guarded(session: &Session<'_>, bug: &mut BugFile) -> Result<bool, Error> {
     let header = |path: PathBuf| CorpusFile::read(session, &path).ok()?.header();
     let is_guard = |path| header(path).is_some_and(|header| header.expect == Expectation::Pass);
-    let is_fixed =
-        bug.state == State::Open && !bug.schedules.is_empty() && bug.schedule_paths().all(is_guard);
-    if is_fixed {
-        bug.set_state(State::Fixed)?;
-        bug.save(session)?;
+    let is_due = |bug: &BugFile| {
+        bug.state == State::Open && !bug.schedules.is_empty() && bug.schedule_paths().all(is_guard)
+    };
+    if !is_due(bug) {
+        return Ok(false);
     }
-    Ok(is_fixed)
+    // `keep` may have added a failure since the file was read.
+    bug.update(session, |now| if is_due(now) { now.set_state(State::Fixed) } else { Ok(()) })?;
+    Ok(bug.state == State::Fixed)
 }
 
 /// A bug that the user believes to be fixed.
@@ -73,9 +75,7 @@ impl Closing<'_, '_> {
         for tested in tested.iter_mut() {
             remaining.extend(self.settle(tested, &heir)?);
         }
-        let mut kept = self.bug.schedules.clone();
-        kept.retain(|own| !remaining.iter().any(|path| path.ends_with(own)));
-        if kept.is_empty() {
+        if self.bug.schedules.iter().all(|own| remaining.iter().any(|path| path.ends_with(own))) {
             // With no guard, the bug has only changed its symptoms.
             self.refile(&remaining, &name)?;
             return Ok((
@@ -84,8 +84,8 @@ impl Closing<'_, '_> {
             ));
         }
         self.refile(&remaining, &heir)?;
-        self.bug.set_schedules(&kept)?;
-        self.bug.save(self.session)?;
+        self.bug
+            .update(self.session, |bug| remaining.iter().try_for_each(|path| bug.set_listed(path, false)))?;
         let is_sound = tested.iter().all(|it| it.outcome.word_and_code().1 == OK);
         let is_closed =
             is_sound && (close_guarded(self.session, &mut self.bug)? || self.bug.state == State::Fixed);
@@ -149,7 +149,7 @@ impl Closing<'_, '_> {
         if let Some(violation) = replay.violation {
             let text = format!("{}: still fails, with {}", tested.file, violation.property);
             record_failure(&mut loaded, &Case::new(violation, replay.choices));
-            rewrite(&self.session.at(&path), &loaded.text_in_place())?;
+            loaded.rewrite(self.session, &path)?;
             *tested = Tested { outcome: Outcome::Updated, text, ..tested.clone() };
             return Ok(Some(path));
         }
@@ -167,15 +167,20 @@ impl Closing<'_, '_> {
                 return Ok(None);
             }
         };
+        // The guard comes last: after a kill before it, the bug is open, and has all that still fails.
+        let saved = path.with_file_name(format!("{heir}.schedule"));
+        let neighbor = neighbor.filter(|_| !self.session.at(&saved).exists());
+        let has_neighbor = neighbor.is_some();
+        if let Some((violation, choices)) = neighbor {
+            let mut near = schedules::load_with(self.session, &path, None, None)?;
+            near.target.version.clone_into(&mut near.file.header.version);
+            record_failure(&mut near, &Case::new(violation, choices));
+            write_new(&self.session.at(&saved), &near.text())?;
+            self.bug.clone().update(self.session, |bug| bug.set_listed(&saved, true))?;
+        }
         let (outcome, text) = make_guard(self.session, &path, &mut loaded);
         *tested = Tested { outcome, text: text + &told, ..tested.clone() };
-        let saved = path.with_file_name(format!("{heir}.schedule"));
-        let Some((violation, choices)) = neighbor.filter(|_| !self.session.at(&saved).exists()) else {
-            return Ok(None);
-        };
-        record_failure(&mut loaded, &Case::new(violation, choices));
-        write(&self.session.at(&saved), &loaded.text())?;
-        Ok(Some(saved))
+        Ok(has_neighbor.then_some(saved))
     }
 }
 

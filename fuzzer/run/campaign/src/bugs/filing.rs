@@ -31,8 +31,19 @@ pub struct Filing {
     pub since: String,
 }
 
-/// The result of a [`Filing`].
+/// What the experiments of a [`Filing`] have shown. Nothing is written yet.
 #[derive(Serialize, Deserialize)]
+pub(crate) struct Examined {
+    /// The name of the failure's bug.
+    bug: String,
+    /// The rules that the bug lacks.
+    rules: Vec<Rule>,
+    /// How many neighbors of the schedule they describe, if those have run.
+    failing_neighbors: Option<u32>,
+    is_tested: bool,
+}
+
+/// The result of a [`Filing`].
 pub struct Filed {
     /// The bug, as it has been written.
     pub bug: BugFile,
@@ -62,16 +73,27 @@ impl Filing {
         Path::new(&self.schedule)
     }
 
-    /// Files the schedule in this process. It writes nothing before its last execution, so it can be repeated
-    /// if that ends the process.
-    pub(crate) fn file_here(
+    fn directory(&self) -> &Path {
+        self.schedule().parent().unwrap_or(Path::new(""))
+    }
+
+    /// Takes the bug of that name out of the list, or makes it.
+    fn take_bug(&self, all: &mut Vec<BugFile>, name: &str) -> Result<BugFile, Error> {
+        match all.iter().position(|bug| bug.name == name) {
+            Some(at) => Ok(all.swap_remove(at)),
+            None => BugFile::new(self.directory(), name, &self.since),
+        }
+    }
+
+    /// Runs the experiments in this process. It writes nothing, so it can be repeated if an execution ends
+    /// the process.
+    pub(crate) fn examine(
         &self,
         session: &Session<'_>,
         loaded: &mut Loaded<'_>,
         depth: Depth,
-    ) -> Result<Option<Filed>, Error> {
-        let directory = self.schedule().parent().unwrap_or(Path::new(""));
-        let mut all = bugs::in_directory(session, directory)?;
+    ) -> Result<Option<Examined>, Error> {
+        let mut all = bugs::in_directory(session, self.directory())?;
         let starts_programs = loaded.target.capabilities().starts_programs;
         let runs = depth != Depth::Text;
         let case = runs.then(|| recorded_case(loaded)).flatten();
@@ -89,31 +111,48 @@ impl Filing {
             None if case.is_none() => Proposal::untested(loaded),
             None => None,
         };
-        let name = excuse.bug().unwrap_or(&self.bug);
-        let mut bug = match all.iter().position(|bug| bug.name == name) {
-            Some(at) => all.swap_remove(at),
-            None => BugFile::new(directory, name, &self.since)?,
-        };
+        let mut bug = self.take_bug(&mut all, excuse.bug().unwrap_or(&self.bug))?;
         let rules_before = bug.rules.len();
-        proposal.map_or(Ok(()), |proposal| proposal.add_to(&mut bug))?;
+        proposal.iter().flat_map(|it| &it.rules).try_for_each(|rule| bug.add_rule(rule))?;
         if !starts_programs && runs {
             self.cover_as_found(session, loaded, &mut bug, depth)?;
         }
-        let own = self.schedule().file_name().unwrap_or_default().to_string_lossy().into_owned();
-        if !bug.schedules.contains(&own) {
-            bug.set_schedules(&[&bug.schedules[..], from_ref(&own)].concat())?;
-        }
-        let is_reopened = bug.state == State::Fixed;
-        bug.set_state(State::Open)?;
-        self.link.as_ref().map_or(Ok(()), |link| bug.set_link(link))?;
-        bug.save(session)?;
-        for mut former in all.into_iter().filter(|other| other.schedules.contains(&own)) {
-            let rest: Vec<String> = former.schedules.iter().filter(|it| **it != own).cloned().collect();
-            former.set_schedules(&rest)?;
-            former.save(session)?;
-        }
-        let added = bug.rules[rules_before..].to_vec();
-        Ok(Some(Filed { bug, added, is_tested: case.is_some(), is_reopened, death: None }))
+        Ok(Some(Examined {
+            rules: bug.rules.split_off(rules_before),
+            bug: bug.name,
+            failing_neighbors: proposal.and_then(|it| it.failing_neighbors),
+            is_tested: case.is_some(),
+        }))
+    }
+
+    /// Adds the schedule and the new rules to the bug's file as it is now.
+    pub(super) fn record(
+        &self,
+        session: &Session<'_>,
+        examined: &Examined,
+        death: Option<String>,
+    ) -> Result<Filed, Error> {
+        bugs::edit(session, self.directory(), |all| {
+            let mut bug = self.take_bug(all, &examined.bug)?;
+            if let Some(count) = examined.failing_neighbors.filter(|_| bug.schedules.is_empty()) {
+                bug.set_failing_neighbors(count)?;
+            }
+            // The user may not know of a bug that misrule has chosen, and of its link.
+            let is_named = !self.may_join || bug.schedule_paths().any(|path| path == self.schedule());
+            if let Some(link) = self.link.as_ref().filter(|_| is_named || bug.link.is_empty()) {
+                bug.set_link(link)?;
+            }
+            let rules_before = bug.rules.len();
+            examined.rules.iter().try_for_each(|rule| bug.add_rule(rule))?;
+            bug.set_listed(self.schedule(), true)?;
+            let is_reopened = bug.state == State::Fixed;
+            bug.set_state(State::Open)?;
+            all.iter_mut().try_for_each(|former| former.set_listed(self.schedule(), false))?;
+            // It is written first, so that a kill cannot leave the schedule without a bug.
+            all.insert(0, bug.clone());
+            let added = bug.rules[rules_before..].to_vec();
+            Ok(Filed { bug, added, is_tested: examined.is_tested, is_reopened, death })
+        })
     }
 
     /// Makes the bug excuse the execution as it was found. That is what a campaign tests, and minimizing may
@@ -174,13 +213,6 @@ impl Proposal {
         let case = Case::new(Violation::new("", property.clone(), ""), loaded.file.schedule.choices.clone());
         let rules = vec![Rule::untested(&case, loaded.setup.contract, loaded.run.vocabulary())];
         Some(Self { rules, failing_neighbors: None })
-    }
-
-    fn add_to(self, bug: &mut BugFile) -> Result<(), Error> {
-        if let Some(count) = self.failing_neighbors.filter(|_| bug.schedules.is_empty()) {
-            bug.set_failing_neighbors(count)?;
-        }
-        self.rules.iter().try_for_each(|rule| bug.add_rule(rule))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Runs the experiments on a kept failure in a worker, and tries fewer of them if the target ends that
 //! process. They try executions that no campaign has met, and any of those may abort or hang.
 
-use super::filing::{Depth, Filed, Filing};
+use super::filing::{Depth, Examined, Filed, Filing};
 use super::with_heartbeat;
 use crate::corpus::job::Job;
 use crate::options::Limits;
@@ -21,9 +21,9 @@ pub(crate) struct FileBug {
 }
 
 impl FileBug {
-    pub(crate) fn run(self, session: &Session<'_>) -> Result<Option<Filed>, Error> {
+    pub(crate) fn run(self, session: &Session<'_>) -> Result<Option<Examined>, Error> {
         let loaded = schedules::load_with(session, self.filing.schedule(), None, self.spec.as_ref())?;
-        self.filing.file_here(session, &mut with_heartbeat(loaded), self.depth)
+        self.filing.examine(session, &mut with_heartbeat(loaded), self.depth)
     }
 }
 
@@ -38,22 +38,25 @@ pub fn file(
     loaded: &mut Loaded<'_>,
     limits: Limits,
 ) -> Result<Option<Filed>, Error> {
+    let record = |examined: Option<Examined>, death| {
+        examined.map(|examined| filing.record(session, &examined, death)).transpose()
+    };
     if loaded.ends_process() {
-        return filing.file_here(session, loaded, Depth::Text);
+        return record(filing.examine(session, loaded, Depth::Text)?, None);
     }
     // Nodes that are processes cannot end this one.
     if loaded.target.capabilities().starts_programs {
-        return filing.file_here(session, loaded, Depth::Symptoms);
+        return record(filing.examine(session, loaded, Depth::Symptoms)?, None);
     }
     let mut death = None;
     for depth in [Depth::Symptoms, Depth::Needs] {
         let job = FileBug { filing: filing.clone(), spec: loaded.spec.clone(), depth };
         match run_apart(session, &job, limits)? {
-            Ok(filed) => return Ok(filed.map(|filed| Filed { death, ..filed })),
+            Ok(examined) => return record(examined, death),
             Err(violation) => death = Some(violation.message),
         }
     }
-    Ok(filing.file_here(session, loaded, Depth::Text)?.map(|filed| Filed { death, ..filed }))
+    record(filing.examine(session, loaded, Depth::Text)?, death)
 }
 
 /// Does the job in a worker. The inner error says how the target has ended that process.

@@ -3,6 +3,7 @@
 use misrule_engine::bugs::Need;
 use misrule_files::bugs::{BugFile, State};
 use misrule_files::schedules::Loaded;
+use misrule_host::files::quoted;
 use misrule_world::Expectation;
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ pub(crate) fn mistakes(file: &BugFile, corpus: &[Loaded<'_>]) -> Vec<String> {
         (State::Fixed, true) => vec![format!(
             "{path} says `fixed`, but a schedule of it still records the failure; it excuses nothing, and \
              `regress --fixed {}` closes it",
-            bug.name
+            quoted(&bug.name)
         )],
         (State::Open, true) => {
             let exists = |need: &Need| own.iter().any(|it| need.exists_in(it.target, it.run.vocabulary()));

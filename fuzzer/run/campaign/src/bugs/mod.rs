@@ -10,6 +10,7 @@ mod near;
 mod standing;
 
 pub use close::{Closing, bugs_of, close_guarded};
+pub(crate) use filing::Examined;
 pub use filing::{Filed, Filing};
 pub(crate) use keep::FileBug;
 pub use keep::file;

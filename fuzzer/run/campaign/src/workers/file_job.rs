@@ -1,6 +1,6 @@
 //! File jobs as the protocol carries them: work on one file each, outside a campaign.
 
-use crate::bugs::{FileBug, Filed, Near, SearchNear};
+use crate::bugs::{Examined, FileBug, Near, SearchNear};
 use crate::corpus::coverage::{MeasureJob, Measured, Opened};
 use crate::corpus::regress::{RegressJob, Tested};
 use misrule_host::session::Session;
@@ -46,7 +46,7 @@ macro_rules! jobs {
 jobs! {
     Regress(RegressJob) -> Tested,
     Measure(MeasureJob) -> Result<Measured, String>,
-    FileBug(FileBug) -> Option<Filed>,
+    FileBug(FileBug) -> Option<Examined>,
     SearchNear(SearchNear) -> Near,
 }
 

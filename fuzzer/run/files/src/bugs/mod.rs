@@ -9,7 +9,7 @@ use crate::migrate;
 use crate::schedules::Loaded;
 use misrule_engine::bugs::{Bug, NEIGHBORS, Need, Rule};
 use misrule_host::exit::Error;
-use misrule_host::files::{read_text, rewrite, write};
+use misrule_host::files::{lock, read_text, rewrite, write_new};
 use misrule_host::session::Session;
 use misrule_world::Target;
 use serde::{Deserialize, Serialize};
@@ -73,6 +73,28 @@ pub fn in_directory(session: &Session<'_>, directory: &Path) -> Result<Vec<BugFi
     paths.map(|path| read::parse(&path, read_text(session, &path)?)).collect()
 }
 
+/// Changes the bugs of a directory, and writes those that differ afterward, in the order in which `change`
+/// leaves them. It reads the files anew under a lock, so it keeps what another command or the user has
+/// changed during an experiment. Other commands wait, so `change` must not run the target.
+pub fn edit<T>(
+    session: &Session<'_>,
+    directory: &Path,
+    change: impl FnOnce(&mut Vec<BugFile>) -> Result<T, Error>,
+) -> Result<T, Error> {
+    let _lock = lock(&session.at(directory));
+    let before = in_directory(session, directory)?;
+    let mut all = before.clone();
+    let result = change(&mut all)?;
+    for BugFile { path, text, .. } in &all {
+        match before.iter().find(|old| old.path == *path) {
+            Some(old) if old.text == *text => {}
+            Some(_) => rewrite(&session.at(path), text)?,
+            None => write_new(&session.at(path), text)?,
+        }
+    }
+    Ok(result)
+}
+
 /// The name of the bug whose file this is.
 fn name_in(path: &Path) -> Option<&str> {
     let file = path.file_name()?.to_str().filter(|file| !file.starts_with('.'))?;
@@ -104,6 +126,20 @@ impl BugFile {
              format = {FORMAT}\nstate = \"open\"\nsince = {since}\nlink = \"\"\nschedules = []\n"
         );
         read::parse(&path_of(directory, name), text)
+    }
+
+    /// Reads the file anew, and [edits](edit) it.
+    pub fn update(
+        &mut self,
+        session: &Session<'_>,
+        change: impl FnOnce(&mut Self) -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        *self = edit(session, self.path.parent().unwrap_or(Path::new("")), |all| {
+            let gone = || Error::Input(format!("{}: it was removed meanwhile", self.path.display()));
+            let bug = all.iter_mut().find(|bug| bug.name == self.name).ok_or_else(gone)?;
+            change(bug).map(|()| bug.clone())
+        })?;
+        Ok(())
     }
 
     /// The paths of its schedules.
@@ -141,9 +177,14 @@ impl BugFile {
         self.set("link", &string(link))
     }
 
-    /// Changes its schedules.
-    pub fn set_schedules(&mut self, names: &[String]) -> Result<(), Error> {
-        self.set("schedules", &list(names))
+    /// Lists the schedule at this path, which is in its directory, or takes it off the list.
+    pub fn set_listed(&mut self, schedule: &Path, is_listed: bool) -> Result<(), Error> {
+        let name = schedule.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        if self.schedules.contains(&name) == is_listed {
+            return Ok(());
+        }
+        let others = self.schedules.iter().filter(|it| **it != name);
+        self.set("schedules", &list(&others.chain(is_listed.then_some(&name)).collect::<Vec<_>>()))
     }
 
     /// Records how many neighbors of its first schedule fail.
@@ -187,12 +228,6 @@ impl BugFile {
         text.replace_range(span, &new.replace('\n', line_end));
         *self = read::parse(&self.path, text)?;
         Ok(())
-    }
-
-    /// Writes the file.
-    pub fn save(&self, session: &Session<'_>) -> Result<(), Error> {
-        let path = session.at(&self.path);
-        if path.exists() { rewrite(&path, &self.text) } else { write(&path, &self.text) }
     }
 }
 

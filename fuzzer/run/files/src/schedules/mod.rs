@@ -13,14 +13,16 @@ use crate::resolve;
 use crate::spec::{self, Spec};
 use misrule_engine::{Fingerprint, Replay, Source};
 use misrule_host::exit::Error;
-use misrule_host::files::quoted;
+use misrule_host::files::{quoted, rewrite};
 use misrule_host::project;
 use misrule_host::session::Session;
+use misrule_models::stable_hash;
 use misrule_world::text::{self, SpecLines};
 use misrule_world::{
     Choice, Comment, Expectation, Header, Run, Schedule, ScheduleFile, Setup, Target, Vocabulary, whole_core,
 };
 use positions::{Positions, Replaced};
+use std::cell::Cell;
 use std::path::Path;
 
 pub use checked::{Checked, Verdict};
@@ -47,6 +49,8 @@ pub struct Loaded<'a> {
     pub origin: Origin,
     /// The former defaults that the file implies by not stating them.
     implied: Vec<(String, String)>,
+    /// A hash of the file's text as it was last read or written.
+    on_disk: Cell<u64>,
 }
 
 /// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is
@@ -142,6 +146,7 @@ pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a
     let (file, written) = text::parse_foreign(loaded.file.header, body, loaded.run.vocabulary())
         .map_err(|error| Error::parse(&shown, &error))?;
     loaded.file = file;
+    loaded.on_disk.set(stable_hash(&bytes.as_slice()));
     loaded.origin.is_of_earlier_machine = stored.is_of_earlier_machine;
     Ok((loaded, written))
 }
@@ -251,7 +256,8 @@ fn parse_with<'a>(
         // The trace hash was recorded with other checkers.
         file.header.trace_hash = None;
     }
-    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin, implied })
+    let on_disk = Cell::new(stable_hash(&bytes));
+    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin, implied, on_disk })
 }
 
 impl Loaded<'_> {
@@ -289,6 +295,19 @@ impl Loaded<'_> {
         let mut file = self.file.clone();
         file.header.settings.retain(|setting| !self.implied.contains(setting));
         print_file(&*self.run, &file, self.spec.as_ref())
+    }
+
+    /// Writes the schedule back to the file that it was read from. A search may take minutes, so this refuses
+    /// if the user or another command has changed the file meanwhile.
+    pub fn rewrite(&self, session: &Session<'_>, path: &Path) -> Result<(), Error> {
+        if stable_hash(&folder::read(session, path)?.as_slice()) != self.on_disk.get() {
+            let why = "it has changed since it was read; run the command again";
+            return Err(Error::Write(format!("cannot write {}: {why}", path.display())));
+        }
+        let text = self.text_in_place();
+        rewrite(&session.at(path), &text)?;
+        self.on_disk.set(stable_hash(&text.as_bytes()));
+        Ok(())
     }
 
     /// Records the trace hash of a replay in the header, if the target's traces repeat.
