@@ -49,7 +49,9 @@ def night(program: str, target: str, project: Path, number: int, minutes: float)
     subprocess.run([program, "keep", told["run"]], cwd=project, stdout=sys.stderr, check=True)
     if number < NIGHTS:
         minimize = [program, "corpus", "minimize", "coverage-corpus", "--workers", "1"]
-        subprocess.run(minimize, cwd=project, stdout=sys.stderr, check=True)
+        ended = subprocess.run(minimize, cwd=project, stdout=sys.stderr, check=False)
+        if ended.returncode not in (0, 1, 2):  # A schedule may fail for a known bug.
+            ended.check_returncode()
     new = sum(not failure["known"] for failure in told["failures"])
     bugs = len(list(project.glob("corpus/*/*.bug.toml")))
     seconds = (max(sample.cpu_seconds for sample in samples), told["seconds"], told["seconds_minimizing"])

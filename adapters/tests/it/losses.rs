@@ -6,21 +6,20 @@ use crate::common::{Folder, entries, json, text};
 #[ignore = "slow"]
 fn a_broken_build_does_not_minimize_a_corpus_unless_it_is_forced() {
     let folder = Folder::new("broken-build");
-    let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom/echoes-unless-broken.py");
-    for value in 1..=5 {
-        let header = format!("misrule schedule 2\ntarget echo 0.2.0\nset node=python3 {node}\nset nodes=1");
-        let schedule = format!("{header}\ncontract reorder\nseed 1\n\nrequest 1 echo {value} client=1\n");
-        folder.write(format!("seeds/{value}.schedule"), schedule);
-    }
-    let files = || entries(folder.at("seeds")).len();
+    let sound = include_str!("../maelstrom/echoes-unless-broken.py");
+    folder.write("node.py", sound);
+    folder.write("misrule.toml", "[n]\ntarget = 'echo'\nset = { node = 'python3 node.py', nodes = 1 }");
+    folder.expect("fuzz n --seed 1 --executions 8 --steps-max 20 --workers 1 --corpus seeds", 0);
     let line = "corpus minimize seeds --workers 1";
     folder.expect(line, 0);
-    assert_eq!(files(), 5);
-    let refused = folder.command(line).env("BROKEN", "1").output().unwrap();
-    assert_eq!((refused.status.code(), files()), (Some(65), 5), "{refused:?}");
+    let files = || entries(folder.at("seeds"));
+    let before = files();
+    folder.write("node.py", sound.replace("\"BROKEN\" in os.environ", "True"));
+    let refused = folder.run(line);
+    assert_eq!((refused.status.code(), files()), (Some(65), before.clone()), "{refused:?}");
     assert!(text(&refused.stderr).contains("--force"), "{refused:?}");
-    let forced = folder.command(line).arg("--force").env("BROKEN", "1").output().unwrap();
-    assert_eq!((forced.status.code(), files()), (Some(0), 1), "{forced:?}");
+    let forced = folder.run(&format!("{line} --force"));
+    assert!(forced.status.success() && files() != before, "{forced:?}");
 }
 
 #[test]
@@ -91,4 +90,15 @@ fn two_bugs_with_one_fingerprint_are_both_new_and_both_kept() {
         });
         assert_eq!(kept[0].replace(".schedule", "-2.schedule"), kept[1]);
     }
+}
+
+#[test]
+fn a_run_with_checkpoints_and_a_corpus_is_pruned_and_junit_joins_the_output() {
+    let folder = Folder::new("pruned");
+    let fuzz = "fuzz two-phase-commit --seed 1 --steps 300 --workers 1 --keep-runs 1";
+    folder.expect(fuzz, 0);
+    folder.shell(&format!("(echo first; \"$0\" {fuzz} --junit /dev/stdout; echo last) >log"));
+    let log = folder.read("log");
+    assert!(log.starts_with("first\n") && log.contains("</testsuite") && log.ends_with("last\n"), "{log}");
+    assert_eq!(entries(folder.at("runs/two-phase-commit")).len(), 2, "one run and `latest`");
 }

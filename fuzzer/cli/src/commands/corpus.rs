@@ -2,7 +2,7 @@
 
 use super::write_json;
 use crate::clock::Stopwatch;
-use crate::exit::{Error, INPUT, INTERRUPTED, OK, UNWRITTEN};
+use crate::exit::{Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN, UNWRITTEN};
 use crate::interrupt;
 use crate::session::Session;
 use clap::{Args, Subcommand};
@@ -23,8 +23,9 @@ const LOSSES_SHOWN: usize = 10;
 /// Measures and minimizes a coverage corpus, which `fuzz --corpus` makes
 ///
 /// Both commands execute every schedule with the settings, contract and lenses that it was found with, and
-/// repair those that no longer fit. A file that cannot be used is named and left alone, and the exit code is
-/// 65 then.
+/// repair those that no longer fit. The exit code is 1 if a schedule fails, even for a known bug, and 2 if
+/// its liveness phase is inconclusive. A file that cannot be used is named and left alone, and the exit code
+/// is 65 then.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule corpus coverage coverage-corpus/raft\n  \
     misrule corpus minimize coverage-corpus/raft")]
@@ -41,7 +42,7 @@ enum Command {
     /// others
     ///
     /// With --lens, it drops the coverage of other lenses. It leaves alone links, failing or unreadable
-    /// files, and files with an `expect` line or your comments. Files with other settings or contracts are
+    /// files, and files that you have written, renamed or edited. Files with other settings or contracts are
     /// minimized separately; delete those that you no longer test. A file stays in its subdirectory.
     Minimize {
         #[command(flatten)]
@@ -121,11 +122,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
              seconds={seconds:.1}"
         )?;
     }
-    Ok(match (unwritten, &coverage.unused[..]) {
-        ([], []) => OK,
-        ([], _) => INPUT,
-        _ => UNWRITTEN,
-    })
+    let codes = [
+        (unwritten, UNWRITTEN),
+        (&coverage.unused, INPUT),
+        (&coverage.failing, FOUND),
+        (&coverage.inconclusive, UNKNOWN),
+    ];
+    Ok(codes.into_iter().find(|(list, _)| !list.is_empty()).map_or(OK, |(_, code)| code))
 }
 
 /// The number of usable schedules, after minimization if there was one.

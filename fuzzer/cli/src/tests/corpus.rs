@@ -2,6 +2,7 @@
 
 use super::Sandbox;
 use crate::toy_builds::{Build, FIRST};
+use misrule_campaign::corpus::coverage::renamed;
 use misrule_world::Rng;
 use std::fs;
 
@@ -102,12 +103,14 @@ fn a_seed_that_fails_now_is_a_failure_with_the_seeds_own_draws() {
     let path = told["failures"][0]["path"].as_str().unwrap();
     assert!(sandbox.read(path).contains("\nseed 77\n"));
     assert_eq!(sandbox.on(FIRST, &format!("replay {path}")).last("verdict"), "fail");
-    let ran = sandbox.on(FIRST, "corpus minimize seeds");
-    assert!(
-        ran.err.contains("mine.schedule fails: one-holder")
-            && sandbox.files("seeds").contains_key("mine.schedule"),
-        "{ran:?}"
-    );
+    for command in ["coverage", "minimize"] {
+        sandbox
+            .on(FIRST, &format!("corpus {command} seeds"))
+            .expect_err(1, "mine.schedule fails: one-holder");
+    }
+    assert!(sandbox.files("seeds").contains_key("mine.schedule"));
+    sandbox.write("guards/mine.schedule", &format!("{header}\nexpect pass\n\n{steps}"));
+    sandbox.on(FIRST, "corpus coverage guards").expect(1);
 }
 
 #[test]
@@ -217,9 +220,17 @@ fn minimizing_relies_on_no_link_and_spares_what_people_wrote() {
         std::os::unix::fs::symlink(name, sandbox.0.join(format!("seeds/0-{name}"))).unwrap();
     }
     let text = files.values().next().unwrap();
+    let bare: Vec<&str> = text.lines().filter_map(|line| line.split('#').next()).collect();
+    let own = [
+        ("seeds/copy.schedule", text.clone()),
+        ("seeds/bare.schedule", bare.join("\n")),
+        ("seeds/0123456789abcdef.schedule", text.clone()),
+    ];
     let noted = text.replace("# lenses ", "# my story\n# lenses gone@impl,");
     sandbox.write("seeds/story.schedule", &noted);
-    sandbox.write("seeds/copy.schedule", text);
+    for (path, text) in &own {
+        sandbox.write(path, text);
+    }
     let held = fs::File::open(sandbox.0.join("seeds")).unwrap();
     held.lock().unwrap();
     assert_eq!(sandbox.on(FIXED, "corpus minimize seeds").code, 64);
@@ -229,7 +240,7 @@ fn minimizing_relies_on_no_link_and_spares_what_people_wrote() {
     assert_eq!((refused.code, sandbox.files("seeds")), (65, untouched), "{refused:?}");
     sandbox.on(FIXED, "corpus minimize seeds --force").expect_err(0, "no lens `gone@impl`");
     assert_eq!(sandbox.read("seeds/story.schedule"), noted);
-    assert!(!sandbox.0.join("seeds/copy.schedule").exists());
+    assert!(own.iter().all(|(path, text)| sandbox.read(path) == *text));
     assert_eq!(points(), before);
 }
 
@@ -240,7 +251,9 @@ fn a_copy_is_none_of_the_schedules_of_a_point() {
     let minimized = || sandbox.on(FIXED, "corpus minimize seeds --json").json()["after"].take();
     let size = minimized();
     for (name, text) in sandbox.files("seeds") {
-        sandbox.write(&format!("seeds/z-{name}"), &text);
+        let copy = format!("{text}\n");
+        let name = renamed(name.as_ref(), &text, &copy).unwrap();
+        sandbox.write(&format!("seeds/{}", name.display()), &copy);
     }
-    assert_eq!(minimized(), size);
+    assert_eq!(minimized()["steps"], size["steps"]);
 }

@@ -213,7 +213,7 @@ fn a_coverage_corpus_checks_liveness() {
     for line in ["regress seeds", "regress seeds --repair --update"] {
         sandbox.ring("deaf", 3, line, 1, "end the file with `recover 1,2,3`");
     }
-    sandbox.ring("deaf", 3, "corpus coverage seeds", 0, "fails: recovers-after-heal");
+    sandbox.ring("deaf", 3, "corpus coverage seeds", 1, "fails: recovers-after-heal");
     let sound = sandbox.ring("", 3, fuzz, 0, "").json();
     assert_eq!(sound["corpus"]["repaired"], 0);
     assert!(sound["recovery"]["progressed"].as_u64() > sound["corpus"]["replayed"].as_u64(), "{sound}");

@@ -86,6 +86,12 @@ pub fn renamed(path: &Path, old: &str, new: &str) -> Option<PathBuf> {
     path.ends_with(name(old)).then(|| path.with_file_name(name(new)))
 }
 
+/// Whether a file is as misrule has written it: nobody has made, renamed or edited it by hand. Git may have
+/// changed its line ends.
+pub(super) fn is_untouched(path: &Path, text: &str) -> bool {
+    path.ends_with(name(&text.replace("\r\n", "\n")))
+}
+
 /// Whether a file's name has the form that [`name`] returns.
 pub(crate) fn is_named_by_content(path: &Path) -> bool {
     let stem = path.file_stem().map_or_default(OsStr::as_encoded_bytes);
@@ -111,16 +117,6 @@ pub(super) fn varied<'a>(target: &Target, text: &'a str) -> impl Iterator<Item =
 fn names<'a>(text: &'a str, keyword: &str) -> impl Iterator<Item = &'a str> + use<'a> {
     let line = text.lines().find_map(|line| schedules::noted(line, keyword));
     line.into_iter().flatten().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
-}
-
-/// Whether somebody has written a comment into the file.
-pub(super) fn has_notes(file: &ScheduleFile) -> bool {
-    let is_ours = |text: &str| {
-        text.is_empty()
-            || migrate::replaced_line(text).is_some()
-            || [LENSES, COVERS, VARIED, DIGESTS].iter().any(|word| schedules::noted(text, word).is_some())
-    };
-    !file.comments.iter().all(|comment| is_ours(&comment.text))
 }
 
 /// The coverage points of these lenses that a file records, as pairs of step and point.

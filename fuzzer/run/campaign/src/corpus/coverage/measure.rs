@@ -94,10 +94,10 @@ pub(crate) struct Measured {
     /// Whether it has digests, and whether it needs new ones for this build.
     pub(crate) has_digests: bool,
     pub(crate) needs_digests: bool,
-    /// Whether it is a regression test.
-    pub(crate) is_test: bool,
-    /// Whether the user has added comments to it.
-    pub(crate) has_notes: bool,
+    /// Whether its header records a failure.
+    pub(crate) expects_failure: bool,
+    /// Whether the user has written, renamed or edited it.
+    pub(crate) is_handmade: bool,
     pub(crate) failure: Option<String>,
     /// Whether the liveness phase after it was inconclusive.
     pub(crate) is_inconclusive: bool,
@@ -203,8 +203,8 @@ impl Measure {
             Some(same) => opened.insert(same),
             None => opened.insert(self.open(target, own)?),
         };
-        let (seed, file) =
-            seeds::read(&CorpusFile::read(session, path)?, target, vocabulary, FaultProfile::Swarm)?;
+        let source = CorpusFile::read(session, path)?;
+        let (seed, file) = seeds::read(&source, target, vocabulary, FaultProfile::Swarm)?;
         let (mut find, execution) = seed.measure(&mut **run, setup, alive);
         let evaluated = execution
             .violation
@@ -255,8 +255,8 @@ impl Measure {
             is_repaired: execution.violation.is_none() && execution.choices != file.schedule.choices,
             has_digests: file::had_digests(&file),
             needs_digests,
-            has_notes: file::has_notes(&file),
-            is_test,
+            is_handmade: !file::is_untouched(path, &source.text()),
+            expects_failure: matches!(file.header.expect, Expectation::Fail { .. }),
             failure,
             is_inconclusive,
             text: text.map(|_| {

@@ -129,8 +129,7 @@ pub fn minimize(
         // These files stay unchanged, and the cover does not rely on them. A link is among them because its
         // target may be removed.
         let is_fixed = |FileCoverage { path, measured: it, .. }: &&FileCoverage| {
-            it.is_test
-                || it.has_notes
+            it.is_handmade
                 || it.failure.is_some()
                 || session.at(path).is_symlink()
                 || covered.points.is_empty()

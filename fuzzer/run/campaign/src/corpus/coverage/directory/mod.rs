@@ -173,7 +173,7 @@ impl CorpusCoverage {
             },
         )?;
         let members: Vec<FileCoverage> = members.into_values().collect();
-        for FileCoverage { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
+        for FileCoverage { path, measured, .. } in members.iter().filter(|it| !it.measured.expects_failure) {
             self.failing
                 .extend(measured.failure.iter().map(|why| format!("{} fails: {why}", path.display())));
             if measured.is_inconclusive {
