@@ -326,7 +326,8 @@ def main() -> int:
         for spec in options.specs:
             for size in options.sizes:
                 generate(path, spec, size, options)
-                line, seconds, peak = measure([options.misrule, "history", str(path), "--spec", spec])
+                total = ["--total", str(sum(Bank().balances))] if spec == "bank" else []
+                line, seconds, peak = measure([options.misrule, "history", str(path), "--spec", spec, *total])
                 fields = dict(word.split("=", 1) for word in line.split() if "=" in word)
                 verdict, megabytes = fields.get("verdict", "error"), f"{path.stat().st_size / 10**6:.1f}"
                 rows.writerow([spec, size, megabytes, verdict, fields.get("steps"), f"{seconds:.2f}", peak])

@@ -32,7 +32,7 @@ fn the_formats_of_jepsen_are_detected() {
         &format!("{}\n{WRITE}", r#"{"process":"nemesis","type":"info","f":"start"}"#),
     ] {
         let ran = check(text, "cas-register");
-        assert_eq!((ran.code, ran.last("operations"), ran.err.as_str()), (0, "1", ""), "{text}: {ran:?}");
+        assert_eq!((ran.code, ran.last("operations")), (2, "1"), "{text}: {ran:?}");
     }
 }
 
@@ -40,7 +40,8 @@ fn the_formats_of_jepsen_are_detected() {
 fn a_failed_cas_means_what_the_format_says() {
     let cas = r#"{"process":1,"type":"invoke","f":"cas","value":[7,8]}
 {"process":1,"type":"fail","f":"cas","value":[7,8]}"#;
-    let ours = format!("{WRITE}{cas}");
+    let read = WRITE.replacen(r#","value":7"#, "", 1).replace("write", "read");
+    let ours = format!("{WRITE}{read}{cas}");
     expect(&ours, "cas-register", 1, "the history passes: add --format json");
     expect(&ours, "cas-register --format json", 0, "");
     expect(&format!("[{ours}]"), "cas-register", 0, "");
@@ -111,12 +112,15 @@ fn a_transaction_on_registers_is_atomic() {
 }
 
 #[test]
-fn a_value_that_nobody_wrote_is_a_warning_for_rw_register() {
+fn a_value_that_nobody_wrote_fails_unless_the_registers_are_preloaded() {
     let text = "0 :invoke :txn [[:r :x nil]]\n0 :ok :txn [[:r :x 3]]";
-    expect(text, "rw-register", 0, "--strict fails on it");
-    expect(text, "rw-register", 0, "line 2: ");
-    assert_eq!(check(text, "rw-register --json").json()["excused"][0]["name"], "garbage-read");
-    expect(text, "rw-register --strict", 1, "");
+    expect(text, "rw-register", 1, "add --preloaded");
+    assert_eq!(check(text, "rw-register --json").json()["anomalies"][0]["name"], "garbage-read");
+    expect(text, "rw-register --preloaded", 0, "");
+    for (first, flag) in [("nil", ""), ("nil", "--preloaded"), ("4", "--preloaded")] {
+        expect(&format!("{}\n{text}", text.replace('3', first)), &format!("rw-register {flag}"), 1, "");
+    }
+    assert_eq!(check(text, "rw-register --preloaded --json").json()["excused"][0]["name"], "garbage-read");
     expect(WRITE, "register --strict", 64, "--strict does not apply");
     expect(&text.replace('3', "[3]"), "list-append", 1, "");
 }
@@ -196,7 +200,7 @@ fn a_history_without_results_does_not_pass_silently() {
     expect("0 :invoke :write 1\n0 :fail :write 1\n0 :invoke :read nil", "register", 2, "no operation");
     expect("0 :invoke :txn [[:w :x 1]]\n0 :fail :txn nil", "rw-register", 2, "no transaction is `ok`");
     expect("0 :invoke :txn [[:r :x nil]]\n0 :ok :txn nil", "rw-register", 65, "history:2:12: ");
-    expect("0 :invoke :txn [[:w :x 1]]\n0 :ok :txn nil", "rw-register", 0, "");
+    expect("0 :invoke :txn [[:w :x 1]]\n0 :ok :txn nil", "rw-register", 2, "no read succeeded");
 }
 
 #[test]
@@ -245,8 +249,8 @@ fn published_histories_get_their_verdicts() {
         // it is told that keys are linearizable.
         ("rw-register.edn", "rw-register", 1),
         ("rw-register.json", "rw-register", 1),
-        ("rw-register.edn", "rw-register --consistency-models serializable", 0),
-        ("rw-register.json", "rw-register --consistency-models serializable", 0),
+        ("rw-register.edn", "rw-register --preloaded --consistency-models serializable", 0),
+        ("rw-register.json", "rw-register --preloaded --consistency-models serializable", 0),
         ("paper-example.edn", "list-append", 1),
         ("paper-example.json", "list-append", 1),
         ("list-append-gh-30.edn", "list-append --consistency-models serializable", 1),
@@ -276,7 +280,7 @@ fn writes_alone_check_nothing() {
         ("rw-register", ":txn [[:w :x 1]]", ":txn [[:r :x nil]]"),
     ] {
         let written = format!("0 :invoke {write}\n0 :ok {write}\n");
-        expect(&(written.replace('1', "2") + &written), spec, 0, "only writes");
+        expect(&(written.replace('1', "2") + &written), spec, 2, "no read succeeded");
         for end in ["fail", "info"] {
             expect(&format!("{written}0 :invoke {read}\n0 :{end} {read}\n"), spec, 2, "no read succeeded");
         }

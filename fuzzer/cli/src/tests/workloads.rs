@@ -72,7 +72,7 @@ fn flags_describe_a_bank() {
 }
 
 #[test]
-fn what_jepsen_accepts_of_a_set_is_a_warning() {
+fn a_set_may_be_stale_but_has_no_element_twice_or_without_a_cause() {
     let stale = "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read #{}\n\
                  0 :invoke :read nil\n0 :ok :read #{1}";
     expect(stale, "set-full", 0, "line 4: stale: a read lacks 1");
@@ -81,7 +81,25 @@ fn what_jepsen_accepts_of_a_set_is_a_warning() {
     let excused = &told["excused"][0];
     assert!(excused["name"] == "stale" && excused["count"] == 1 && told["unchecked"].is_null(), "{told}");
     assert_eq!(excused["operations"][1]["returned"], 4);
-    expect(&stale.replace(":ok :add", ":fail :add"), "set", 0, "whose add failed");
+    let early = "0 :invoke :read nil\n0 :ok :read #{1}\n0 :invoke :add 1\n0 :ok :add 1".to_owned();
+    for (text, name) in [
+        (stale.replace(":ok :add", ":fail :add"), "failed-add"),
+        (stale.replace("#{1}", "[1 1]"), "duplicated"),
+        (stale.replace("#{1}", "#{1 2}"), "unexpected"),
+        (early, "future-read"),
+    ] {
+        for spec in ["set", "set-full"] {
+            check(&text, spec).expect_out(1, name);
+        }
+    }
+}
+
+#[test]
+fn a_bank_that_is_first_read_after_a_transfer_needs_its_total() {
+    let late = case!("bank/valid").splitn(3, '\n').last().unwrap();
+    expect(late, "bank", 2, "add --total");
+    expect(late, "bank --total 100", 0, "");
+    expect(late, "bank --total 130", 1, "");
 }
 
 #[test]
@@ -111,14 +129,13 @@ fn a_long_read_is_cut_in_the_report() {
 
 #[test]
 fn values_from_before_the_history_hide_no_anomaly() {
-    let warning = "which nobody wrote";
     let skew = case!("preloaded-values/write-skew");
-    let ran = check(skew, "rw-register --consistency-models serializable");
+    let ran = check(skew, "rw-register --preloaded --consistency-models serializable");
     assert!(ran.code == 1 && ran.out.starts_with("G2-item: "), "{ran:?}");
-    expect(skew, "rw-register --consistency-models snapshot-isolation", 0, warning);
-    expect(case!("preloaded-values/lost-update"), "rw-register", 1, warning);
+    expect(skew, "rw-register --preloaded --consistency-models snapshot-isolation", 0, "");
+    expect(case!("preloaded-values/lost-update"), "rw-register --preloaded", 1, "");
     for model in misrule_history::transactions::Model::ALL {
-        let flags = format!("rw-register --consistency-models {model}");
-        expect(case!("preloaded-values/valid"), &flags, 0, warning);
+        let flags = format!("rw-register --preloaded --consistency-models {model}");
+        expect(case!("preloaded-values/valid"), &flags, 0, "");
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn text(
             Some(format!("{}{}", named.name(), if exported.is_independent { " --independent" } else { "" }))
         }
         None if logged.is_empty() => None,
-        None => Some((if appends(&history) { "list-append" } else { "rw-register --strict" }).to_owned()),
+        None => Some((if appends(&history) { "list-append" } else { "rw-register" }).to_owned()),
     };
     match flags {
         Some(flags) => writeln!(session.err, "check it with: {} history FILE --spec {flags}", session.name)?,

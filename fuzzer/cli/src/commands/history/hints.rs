@@ -2,7 +2,7 @@
 //! check.
 
 use super::spec::{CheckResult, Spec};
-use super::{Arguments, Budget};
+use super::{Arguments, Budget, micro_operations};
 use misrule_history::jepsen::{self, Format, Recorded};
 use misrule_history::workloads;
 use misrule_history::{History, Outcome, Value, Verdict};
@@ -16,15 +16,11 @@ pub(super) fn find(
     found: &CheckResult,
     budget: &Budget,
 ) -> Vec<String> {
-    if let Some(anomaly) = &found.excused {
-        let reader = anomaly.operations.first().map(|at| &recorded.history.operations()[*at]);
-        let line = reader.and_then(|it| it.returned).map_or(1, |event| recorded.position(event, "value").0);
-        let consequence = if found.verdict == Verdict::Fail {
-            "misrule takes it for a value from outside the history"
-        } else {
-            "Elle accepts that, and --strict fails on it"
-        };
-        return vec![format!("line {line}: {}; {consequence}", anomaly.summary)];
+    if let Some(preloaded) = spec.preloaded().filter(|_| found.verdict == Verdict::Fail) {
+        let other = preloaded.check(&recorded.history, &budget.for_second_check(&recorded.history));
+        let passes = other.is_ok_and(|other| other.verdict == Verdict::Pass);
+        let hint = "if the registers held values before the history began, it passes: add --preloaded";
+        return Vec::from_iter(passes.then(|| hint.to_owned()));
     }
     if let Some(reads) = &found.reads {
         return of_reads(reads, recorded);
@@ -65,13 +61,13 @@ pub(super) fn find(
     hints
 }
 
-/// Hints on anomalies of a set that Jepsen accepts, and on why a verdict is inconclusive.
+/// Hints on the stale reads of a set, and on why a verdict is inconclusive.
 fn of_reads(reads: &workloads::Checked, recorded: &Recorded<'_>) -> Vec<String> {
     let mut hints = Vec::new();
     for anomaly in &reads.excused {
         let read = anomaly.operations.last().map(|at| &recorded.history.operations()[*at]);
         let line = read.and_then(|it| it.returned).map_or(1, |event| recorded.position(event, "value").0);
-        hints.push(format!("line {line}: {anomaly}; Jepsen accepts that, and --strict fails on it"));
+        hints.push(format!("line {line}: {anomaly}; set-full allows that, and --strict fails on it"));
     }
     let unchecked = reads.unchecked.as_ref().filter(|_| reads.verdict == Verdict::Unknown);
     hints.extend(unchecked.map(|why| format!("the verdict is inconclusive: {why}")));
@@ -120,21 +116,4 @@ fn first_seen(history: &History) -> Option<&Value> {
         }
     }
     None
-}
-
-fn micro_operations<'a>(
-    argument: &'a Value,
-    outcome: &'a Outcome,
-) -> Vec<(Option<&'a Value>, &'a Value, bool)> {
-    let ((Outcome::Ok(Value::List(parts)), _) | (_, Value::List(parts))) = (outcome, argument) else {
-        return Vec::new();
-    };
-    let access = |part: &'a Value| match part {
-        Value::List(part) => match part.as_slice() {
-            [Value::Text(function), key, value] => Some((Some(key), value, function.starts_with('r'))),
-            _ => None,
-        },
-        _ => None,
-    };
-    parts.iter().filter_map(access).collect()
 }

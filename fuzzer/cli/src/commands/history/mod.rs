@@ -11,7 +11,7 @@ use crate::numbers;
 use crate::session::Session;
 use clap::{Args, ValueEnum};
 use misrule_history::jepsen::{self, Format, Recorded};
-use misrule_history::{History, Limits, Misfit, Value, Verdict};
+use misrule_history::{History, Limits, Misfit, Outcome, Value, Verdict};
 use misrule_host::files::read_text_up_to;
 use misrule_host::text::pasted;
 use misrule_report::terminal;
@@ -58,10 +58,13 @@ pub(super) struct Arguments {
     /// For list-append and rw-register: the models to check, with commas [default: strict-serializable]
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
     consistency_models: Vec<String>,
-    /// For rw-register, set and set-full: also fail on what Jepsen accepts, such as a value that nobody wrote
+    /// For set-full: also fail on a stale read, which lacks an element that a later one has
     #[arg(long)]
     strict: bool,
-    /// For bank: the sum of all balances [default: that of the first read]
+    /// For rw-register: let each register begin with a value that no transaction wrote
+    #[arg(long, conflicts_with = "strict")]
+    preloaded: bool,
+    /// For bank: the sum of all balances [default: that of a read before the first transfer]
     #[arg(long, value_name = "N", allow_negative_numbers = true)]
     total: Option<i64>,
     /// For bank: the accounts that a read may have, with commas [default: any]
@@ -80,8 +83,8 @@ pub(super) struct Arguments {
     ///
     /// `explanation` has the `misplaced` operation, the responses `allowed` there, and the `order` up to it.
     /// For transactions, each of the `anomalies` has the `edges` of its cycle, which name operations by
-    /// `invoked`. Only --strict fails on the `excused` ones. For a bank, counter or set, each has a `count`,
-    /// and `unchecked` says why there was nothing to check.
+    /// `invoked`. The `excused` ones are stale reads of set-full, and the values that --preloaded accepts.
+    /// For a bank, counter or set, each has a `count`, and `unchecked` says why there was nothing to check.
     #[arg(long)]
     json: bool,
 }
@@ -203,4 +206,22 @@ fn parse<'a>(arguments: &Arguments, spec: &Spec, shown: &str, text: &'a str) -> 
         jepsen::ignore_nil_reads(&mut recorded.history);
     }
     Ok(recorded)
+}
+
+/// The parts of a transaction: the register, the value, and whether it is read.
+fn micro_operations<'a>(
+    argument: &'a Value,
+    outcome: &'a Outcome,
+) -> Vec<(Option<&'a Value>, &'a Value, bool)> {
+    let ((Outcome::Ok(Value::List(parts)), _) | (_, Value::List(parts))) = (outcome, argument) else {
+        return Vec::new();
+    };
+    let access = |part: &'a Value| match part {
+        Value::List(part) => match part.as_slice() {
+            [Value::Text(function), key, value] => Some((Some(key), value, function.starts_with('r'))),
+            _ => None,
+        },
+        _ => None,
+    };
+    parts.iter().filter_map(access).collect()
 }

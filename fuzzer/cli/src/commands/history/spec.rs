@@ -1,11 +1,15 @@
 //! The specification that the flags name, and its check.
 
-use super::{Arguments, Budget};
+use super::{Arguments, Budget, micro_operations};
 use crate::exit::Error;
 use misrule_history::specifications::{Cell, MultiRegister, Mutex, Named};
 use misrule_history::transactions::{self, Anomaly, Kind, Model};
 use misrule_history::workloads::{self, Bank, Workload};
-use misrule_history::{Explanation, History, Misfit, Order, Value, Verdict};
+use misrule_history::{Explanation, History, Misfit, Order, Outcome, Value, Verdict};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The one anomaly that set-full allows.
+const STALE: &str = "stale";
 
 #[derive(Clone, PartialEq, Eq)]
 enum Type {
@@ -46,6 +50,7 @@ pub(super) struct Spec {
     pub(super) order: Order,
     models: Vec<Model>,
     is_strict: bool,
+    is_preloaded: bool,
 }
 
 /// The result of a check.
@@ -56,7 +61,7 @@ pub(super) struct CheckResult {
     pub(super) explanation: Option<Explanation>,
     /// None unless the operations are checked for anomalies.
     pub(super) anomalies: Option<Vec<Anomaly>>,
-    /// An anomaly that counts only with `--strict`.
+    /// A read of a value that nobody wrote, which `--preloaded` accepts.
     pub(super) excused: Option<Anomaly>,
     /// None unless the history is of a bank, a counter or a set.
     pub(super) reads: Option<workloads::Checked>,
@@ -99,6 +104,7 @@ impl Spec {
             order: if arguments.sequential { Order::PerClient } else { Order::RealTime },
             models: arguments.consistency_models.iter().map(model).collect::<Result<_, _>>()?,
             is_strict: arguments.strict,
+            is_preloaded: arguments.preloaded,
         };
         let has_anomalies = spec.has_anomalies();
         let is_bank = matches!(spec.kind, Type::Workload(Workload::Bank(_)));
@@ -113,6 +119,7 @@ impl Spec {
             ("--sequential", arguments.sequential, !has_anomalies && !spec.is_workload()),
             ("--consistency-models", !spec.models.is_empty(), has_anomalies),
             ("--strict", arguments.strict, has_excuses),
+            ("--preloaded", arguments.preloaded, spec.kind == Type::Transactions(Kind::RwRegister)),
             ("--total", arguments.total.is_some(), is_bank),
             ("--accounts", !arguments.accounts.is_empty(), is_bank),
             ("--negative-balances", arguments.negative_balances, is_bank),
@@ -148,6 +155,12 @@ impl Spec {
         )
     }
 
+    /// The specification with `--preloaded`, if that changes it.
+    pub(super) fn preloaded(&self) -> Option<Self> {
+        let applies = self.kind == Type::Transactions(Kind::RwRegister) && !self.is_preloaded;
+        applies.then(|| Self { is_preloaded: true, ..self.clone() })
+    }
+
     pub(super) fn starting_at(&self, initial: &Value) -> Self {
         Self { initial: initial.clone(), ..self.clone() }
     }
@@ -176,7 +189,13 @@ impl Spec {
     fn find_anomalies(&self, kind: Kind, history: &History, budget: &Budget) -> Result<CheckResult, Misfit> {
         let transactions::Checked { mut verdict, mut anomalies, unexplained: mut excused, steps, .. } =
             budget.limit(|limits| transactions::check(history, kind, &self.models, limits))?;
-        if let Some(anomaly) = excused.take_if(|_| self.is_strict) {
+        let second =
+            excused.as_ref().filter(|_| self.is_preloaded).and_then(|_| second_initial_value(history));
+        if let Some(mut anomaly) = excused.take_if(|_| !self.is_preloaded || second.is_some()) {
+            if let Some((at, summary)) = second {
+                anomaly.operations = vec![at];
+                anomaly.summary = summary;
+            }
             anomalies.insert(0, anomaly);
             verdict = Verdict::Fail;
         }
@@ -190,11 +209,51 @@ impl Spec {
         budget: &Budget,
     ) -> Result<CheckResult, Misfit> {
         let mut checked = budget.limit(|limits| workloads::check(history, workload, limits))?;
-        if self.is_strict && !checked.excused.is_empty() {
-            checked.anomalies.append(&mut checked.excused);
+        // Jepsen tolerates more. But even a set that only converges has no element twice, or without a cause.
+        checked.anomalies.extend(checked.excused.extract_if(.., |it| self.is_strict || it.name != STALE));
+        if !checked.anomalies.is_empty() {
             checked.verdict = Verdict::Fail;
+        }
+        let lacks_total = matches!(workload, Workload::Bank(bank) if bank.total.is_none());
+        if checked.verdict == Verdict::Pass && lacks_total && !reads_before_transfers(history) {
+            checked.verdict = Verdict::Unknown;
+            let why = "no read ended before the first transfer began, so the total is unknown: add --total";
+            checked.unchecked = Some(why.to_owned());
         }
         let bare = CheckResult::new(checked.verdict, checked.partitions, checked.steps);
         Ok(CheckResult { reads: Some(checked), ..bare })
     }
+}
+
+/// Whether each bank was read before a transfer could lose or make money. Even one that fails may do so.
+fn reads_before_transfers(history: &History) -> bool {
+    let mut first_reads = BTreeMap::new();
+    for it in history.operations() {
+        if let ("read", Outcome::Ok(_), Some(end)) = (&*it.function, &it.outcome, it.returned) {
+            first_reads.entry(&it.key).and_modify(|first: &mut u64| *first = end.min(*first)).or_insert(end);
+        }
+    }
+    let mut transfers = history.operations().iter().filter(|it| it.function == "transfer");
+    transfers.all(|it| first_reads.get(&it.key).is_some_and(|end| *end < it.invoked))
+}
+
+/// A register begins with one value. Finds a transaction that reads a second value that nobody wrote, which
+/// may be null, and says so.
+fn second_initial_value(history: &History) -> Option<(usize, String)> {
+    let operations = history.operations();
+    let accesses = operations.iter().flat_map(|it| micro_operations(&it.argument, &it.outcome));
+    let written: BTreeSet<_> = accesses.filter(|it| !it.2).map(|(key, value, _)| (key, value)).collect();
+    let mut initial = BTreeMap::new();
+    for (at, it) in operations.iter().enumerate().filter(|(_, it)| matches!(it.outcome, Outcome::Ok(_))) {
+        for (key, value, _) in micro_operations(&it.argument, &it.outcome) {
+            if !written.contains(&(key, value)) && *initial.entry(key).or_insert(value) != value {
+                let first = initial[&key];
+                return Some((
+                    at,
+                    format!("T1 read {value} at key {}, and nobody wrote that or {first}", key?),
+                ));
+            }
+        }
+    }
+    None
 }

@@ -43,16 +43,11 @@ impl Reading<'_> {
             let what = if self.spec.has_anomalies() { "transaction" } else { "operation" };
             warnings.push(format!("the verdict is inconclusive: no {what} is `ok`"));
         }
-        let observers = || history.operations().iter().filter(|it| observes(it));
-        if found.verdict == Verdict::Pass && !observers().any(|it| self.has_result(it)) {
-            // A `cas` may fail for good reasons.
-            if observers().any(|it| it.function != "cas") {
-                found.withdraw();
-                let with = if self.arguments.ignore_nil_reads { " with a value other than nil" } else { "" };
-                warnings.push(format!("the verdict is inconclusive: no read succeeded{with}"));
-            } else if successes > 1 {
-                warnings.push("only writes succeeded, so nothing has checked their order".to_owned());
-            }
+        let mut observers = history.operations().iter().filter(|it| observes(it));
+        if found.verdict == Verdict::Pass && !observers.any(|it| self.has_result(it)) {
+            found.withdraw();
+            let with = if self.arguments.ignore_nil_reads { " with a value other than nil" } else { "" };
+            warnings.push(format!("the verdict is inconclusive: no read succeeded{with}"));
         }
         if found.verdict != Verdict::Fail {
             return Ok(warnings);
