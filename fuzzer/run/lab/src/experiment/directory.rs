@@ -17,6 +17,8 @@ use std::path::{Path, PathBuf};
 pub(crate) const RESULTS: &str = "results.jsonl";
 /// The file with one line per invocation: the registered experiment and the machine.
 pub(crate) const ENVIRONMENT: &str = "environment.jsonl";
+/// Either file is read whole. A row takes a few KiB, so this is room for over 100,000 campaigns.
+const BYTES_MAX: u64 = 1 << 30;
 
 /// The directory of an experiment.
 pub(crate) struct ExperimentDirectory {
@@ -73,7 +75,10 @@ impl ExperimentDirectory {
                      be extended by campaigns, bugs and arms"
                 )
             }),
-            None if rows.is_empty() => None,
+            // Even a torn line would be cut off before the first row.
+            None if rows.is_empty() && !self.path.join(RESULTS).metadata().is_ok_and(|it| it.len() > 0) => {
+                None
+            }
             None => Some(format!("{shown} holds results, and nothing says of which experiment")),
         };
         text.map_or(Ok(()), |text| {
@@ -92,7 +97,12 @@ impl ExperimentDirectory {
     /// Parses the lines of a file, and returns them with their numbers. A last line without a newline is
     /// ignored: the program was killed while writing it.
     fn read<T: DeserializeOwned>(&self, name: &str) -> Result<Vec<(usize, T)>, Error> {
-        let bytes = match fs::read(self.path.join(name)) {
+        let path = self.path.join(name);
+        if path.metadata().is_ok_and(|file| file.len() > BYTES_MAX) {
+            let file = self.shown.join(name);
+            return Err(Error::Input(format!("{}: larger than {} MiB", file.display(), BYTES_MAX >> 20)));
+        }
+        let bytes = match fs::read(path) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(Error::unreadable(&self.shown.join(name), &error)),

@@ -17,6 +17,8 @@ pub(crate) const TIERS: [&str; 3] = ["seconds", "minutes", "beyond"];
 const CAMPAIGNS_MIN: u64 = 2;
 /// More campaigns per cell than this are taken for a mistake.
 const CAMPAIGNS_MAX: u64 = 10_000;
+/// More pairs of a bug and an arm are too. A few lists multiply to more arms than fit in memory.
+const CELLS_MAX: usize = 100_000;
 
 const TOP: [&str; 9] =
     ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
@@ -104,7 +106,8 @@ fn experiment(top: &Table<'_>) -> Result<Experiment, Error> {
     }
     let mut arms = Vec::new();
     for (at, table) in top.tables("arm")? {
-        arms.extend(arm(&Table::new(top.source, at, table, &ARM)?)?);
+        let room = CELLS_MAX / bugs.len().max(1) - arms.len();
+        arms.extend(arm(&Table::new(top.source, at, table, &ARM)?, room)?);
     }
     let (Some(_), Some(first)) = (bugs.first(), arms.first()) else {
         let (what, why) = if bugs.is_empty() { ("bug", "look for") } else { ("arm", "compare") };
@@ -262,7 +265,7 @@ fn environment(table: &Table<'_>) -> Result<BTreeMap<String, String>, Error> {
 
 /// Expands an `[[arm]]` table into one arm for each combination of its lists' values, which become part of
 /// the arm's name.
-fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
+fn arm(table: &Table<'_>, room: usize) -> Result<Vec<Arm>, Error> {
     table.must_have("strategy", "an arm needs a search strategy")?;
     let (guidances, several) = table.texts("strategy")?.unwrap_or_default();
     let name = table.text("name")?;
@@ -274,6 +277,11 @@ fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
     let ((lenses, lens_list), (contracts, contract_list)) = (optional("lens")?, optional("contract")?);
     let (views, view_list) = optional("view")?;
     let options = options(table)?;
+    let counts = [guidances.len(), lenses.len(), views.len(), contracts.len()];
+    if counts.into_iter().fold(1, usize::saturating_mul) > room {
+        let text = format!("with these arms there are more than {CELLS_MAX} pairs of a bug and an arm");
+        return Err(table.source.error(&table.at, &text));
+    }
     let mut arms = Vec::new();
     for guidance in &guidances {
         for (lens, view) in lenses.iter().flat_map(|lens| views.iter().map(move |view| (lens, view))) {

@@ -22,7 +22,7 @@ use clap::Args;
 use granularity::Commands;
 use misrule_campaign::CAMPAIGN;
 use misrule_host::exit::{Error, OK};
-use misrule_host::files::{quoted, write};
+use misrule_host::files::{Report, quoted};
 use misrule_host::session::{Session, word, write_json};
 use misrule_report::terminal::{clean, table};
 use serde_json::{Value, json};
@@ -81,11 +81,10 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     }
     let against = arguments.against.as_ref().unwrap_or(&source.experiment.against);
     let out = arguments.out.as_ref().unwrap_or(&usual_out);
-    std::fs::create_dir_all(session.at(out))
-        .map_err(|error| Error::Write(format!("cannot create {}: {error}", out.display())))?;
+    let files = Files::check(session, out, !source.records.is_empty())?;
     let commands = Commands::of(session);
     with_results(&source, against, |results| {
-        write_files(results, &session.at(out), &command(arguments, session), &commands)?;
+        files.write(results, &command(arguments, session), &commands)?;
         let page = out.join("report.html").display().to_string();
         let advice = Advice::of(results, &commands, &page);
         if arguments.json {
@@ -171,7 +170,7 @@ pub(crate) fn write_all(
     let command = command(&Arguments { path: folder.shown.clone(), ..Arguments::default() }, session);
     let commands = Commands::of(session);
     with_results(&source, &source.experiment.against, |results| {
-        write_files(results, &folder.path, &command, &commands)?;
+        Files::check(session, &folder.shown, true)?.write(results, &command, &commands)?;
         Ok(Advice::of(results, &commands, &folder.shown.join("report.html").display().to_string()))
     })
 }
@@ -185,19 +184,42 @@ fn named_figures(results: &Results<'_>) -> [(&'static str, Vec<csv::Named>); 3] 
     ]
 }
 
-fn write_files(results: &Results<'_>, out: &Path, command: &str, commands: &Commands) -> Result<(), Error> {
-    for (name, figures) in named_figures(results) {
-        write(&out.join(name).with_extension("csv"), &csv::csv(&figures))?;
+/// The files of a report. `--out` may name a directory that has other files with these names.
+pub(crate) struct Files {
+    /// In the order of [`named_figures`].
+    figures: [Report; 3],
+    rows: Option<Report>,
+    page: Report,
+}
+
+impl Files {
+    /// Rows that came from a CSV file need no copy, which might overwrite that file.
+    pub(crate) fn check(session: &Session<'_>, out: &Path, copies_rows: bool) -> Result<Self, Error> {
+        let file = |name: &str, mark: &str| Report::marked(session, &out.join(name), mark);
+        Ok(Self {
+            figures: [
+                file("cells.csv", "bug,arm,tier,")?,
+                file("comparisons.csv", "bug,arm,against,")?,
+                file("rates.csv", "group,target,arm,")?,
+            ],
+            rows: copies_rows.then(|| file("rows.csv", "registration,bug,arm,")).transpose()?,
+            page: file("report.html", r#"<link rel="icon" href="data:,">"#)?,
+        })
     }
-    // Rows that came from a CSV file need no copy, which might overwrite that file.
-    if !results.source.records.is_empty() {
-        write(&out.join("rows.csv"), &rows::write(results.rows))?;
+
+    fn write(&self, results: &Results<'_>, command: &str, commands: &Commands) -> Result<(), Error> {
+        if let Some(file) = &self.rows {
+            file.write(&rows::write(results.rows))?;
+        }
+        for (file, (_, figures)) in self.figures.iter().zip(named_figures(results)) {
+            file.write(&csv::csv(&figures))?;
+        }
+        let mut page = results.page(command);
+        if let Some(granularities) = &results.granularities {
+            page = granularities.page(page, commands);
+        }
+        self.page.write(&experiment_page(&page))
     }
-    let mut page = results.page(command);
-    if let Some(granularities) = &results.granularities {
-        page = granularities.page(page, commands);
-    }
-    write(&out.join("report.html"), &experiment_page(&page))
 }
 
 fn as_json(results: &Results<'_>, page: &str) -> Value {

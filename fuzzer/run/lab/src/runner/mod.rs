@@ -32,6 +32,7 @@ use misrule_host::session::Session;
 use misrule_host::session::write_json;
 use pool::Pool;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use summary::{Summary, counts, shown_time};
@@ -150,6 +151,9 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         workers.len(),
         workers[0].is_some(),
     );
+    if !arguments.dry_run {
+        crate::report::Files::check(session, &folder.shown, true)?;
+    }
     let taken = if arguments.dry_run { None } else { Some(folder.take()?) };
     let before = folder.rows()?;
     folder.check(&name, &registered, &before)?;
@@ -203,9 +207,14 @@ struct Scratch(PathBuf);
 
 impl Scratch {
     fn new() -> Result<Self, Error> {
-        let path = std::env::temp_dir().join(format!("misrule-experiment-{}", std::process::id()));
-        fs::create_dir_all(&path)?;
-        Ok(Self(path))
+        // Processes in two containers may have the same id, so the name may be taken.
+        loop {
+            let path = files::part(&std::env::temp_dir().join("misrule-experiment"));
+            match fs::create_dir(&path) {
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+                made => return Ok(made.map(|()| Self(path))?),
+            }
+        }
     }
 }
 
@@ -273,8 +282,7 @@ fn workers(arguments: &Arguments) -> Result<Vec<Option<usize>>, Error> {
 
 /// The command that resumes the experiment.
 fn command(arguments: &Arguments, file: &Path, session: &Session<'_>) -> String {
-    let mut words = vec![session.name.clone(), "experiment".to_owned()];
-    words.push(file.display().to_string());
+    let mut words = vec![file.display().to_string()];
     let options = [
         ("--out", arguments.out.as_ref().map(|out| out.display().to_string())),
         ("--tier", arguments.tier.clone()),
@@ -283,7 +291,8 @@ fn command(arguments: &Arguments, file: &Path, session: &Session<'_>) -> String 
     for (option, value) in options {
         words.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
     }
-    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    format!("{} experiment {}", session.name, words.join(" "))
 }
 
 /// Runs the campaigns that have no row yet. Returns whether all of them ran.

@@ -45,7 +45,11 @@ impl Commands {
             words.drain(at..at + 2);
         }
         let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
-        format!("{} {}", cell.program().unwrap_or(&self.program), words.join(" "))
+        format!(
+            "{} {}",
+            cell.program().map_or_else(|| self.program.clone(), |path| quoted(path)),
+            words.join(" ")
+        )
     }
 }
 

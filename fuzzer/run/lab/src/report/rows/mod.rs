@@ -44,32 +44,36 @@ fn named(row: &Row) -> Named {
 
 /// Reads the file `name`, all of whose rows must belong to `experiment`.
 pub(super) fn read(name: &str, text: &str, experiment: &Experiment) -> Result<Vec<Row>, Error> {
-    let line = |record: &StringRecord| {
+    let start = |record: &StringRecord| record.position().map_or(0, Position::byte) as usize;
+    let line = |start: usize| {
         // A record's position is before the line ends and the empty lines that precede it.
-        let rest = &text[record.position().map_or(0, Position::byte) as usize..];
-        place(text, text.len() - rest.trim_start_matches(['\r', '\n']).len()).0
+        place(text, text.len() - text[start..].trim_start_matches(['\r', '\n']).len()).0
     };
-    let wrong = |record, problem: String| Error::Input(format!("{name}:{}: {problem}", line(record)));
+    let wrong = |start, problem: String| Error::Input(format!("{name}:{}: {problem}", line(start)));
     let mut builder = ReaderBuilder::new();
     let reader = builder.has_headers(false).flexible(true).trim(Trim::All).from_reader(text.as_bytes());
-    let records: Result<Vec<StringRecord>, _> = reader.into_records().collect();
-    let records = records.map_err(|error| Error::Input(format!("{name}: {error}")))?;
-    let mut records = records.iter().filter(|record| record.iter().any(|field| !field.is_empty()));
-    let header = records.next().ok_or_else(|| Error::Input(format!("{name}:1: the file is empty")))?;
-    let columns = columns(header).map_err(|problem| wrong(header, problem))?;
+    // One record at a time: a record takes many times its bytes, and a large wrong file fails early.
+    let mut records = reader
+        .into_records()
+        .filter(|record| !record.as_ref().is_ok_and(|it| it.iter().all(str::is_empty)))
+        .map(|record| record.map_err(|error| Error::Input(format!("{name}: {error}"))));
+    let header = records.next().ok_or_else(|| Error::Input(format!("{name}:1: the file is empty")))??;
+    let columns = columns(&header).map_err(|problem| wrong(start(&header), problem))?;
     let mut seen = BTreeMap::new();
     let mut rows = Vec::new();
     for record in records {
+        let record = record?;
+        let at = start(&record);
         if record.len() != header.len() {
             let problem = format!("the header has {} fields, and this row {}", header.len(), record.len());
-            return Err(wrong(record, problem));
+            return Err(wrong(at, problem));
         }
-        let row = Fields { columns: &columns, values: record }.row(experiment);
-        let row = row.map_err(|problem| wrong(record, problem))?;
+        let row = Fields { columns: &columns, values: &record }.row(experiment);
+        let row = row.map_err(|problem| wrong(at, problem))?;
         let Row { bug, arm, campaign, .. } = &row;
-        if let Some(first) = seen.insert((bug.clone(), arm.clone(), *campaign), record).map(line) {
+        if let Some(first) = seen.insert((bug.clone(), arm.clone(), *campaign), at).map(line) {
             let problem = format!("campaign {campaign} of bug `{bug}`, arm `{arm}` is also on line {first}");
-            return Err(wrong(record, problem));
+            return Err(wrong(at, problem));
         }
         rows.push(row);
     }

@@ -88,7 +88,7 @@ impl Design {
         };
         let name = path.to_string_lossy();
         // A program often has the name of its target, and may be in this directory.
-        let is_text = || fs::read_to_string(session.at(path)).is_ok();
+        let is_text = || files::read_text(session, path).is_ok();
         if !is_text()
             && let Some(named) = project::named_target(session, Path::new(""), &name)?
         {
@@ -156,10 +156,10 @@ impl Design {
         let usual = format!("{stem}-{:08x}.toml", stable_hash(&(&text, built)) as u32);
         let directory = out.unwrap_or(Path::new("runs/experiment"));
         let path = directory.join(if out.is_some() { "experiment.toml" } else { &usual });
-        if let Ok(saved) = fs::read(session.at(&path)) {
+        if session.at(&path).exists() {
             // A plan has many spellings, so the texts cannot be compared.
             let registration = |text| Some(File::read("", text).ok()?.experiment.registration());
-            let saved = String::from_utf8_lossy(&saved).into_owned();
+            let saved = files::read_text(session, &path)?;
             if saved == text || registration(saved).is_some_and(|saved| Some(saved) == registration(text)) {
                 return Ok(Designed { path, shares });
             }
@@ -170,7 +170,7 @@ impl Design {
         }
         fs::create_dir_all(session.at(directory))
             .map_err(|error| Error::Write(format!("cannot create {}: {error}", directory.display())))?;
-        files::write(&session.at(&path), &text)?;
+        files::write_new(&session.at(&path), &text)?;
         Ok(Designed { path, shares })
     }
 
