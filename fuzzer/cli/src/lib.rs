@@ -38,6 +38,7 @@ use config::Expanded;
 use exit::Error;
 use misrule_campaign::{Named, minimizing, workers};
 use misrule_files::{failures, folder, named, resolve, schedules, shown};
+use misrule_host::files::quoted;
 use misrule_host::{build, clock, interrupt, numbers, project, session, startup};
 use serde_json::json;
 use session::{Quiet, Screen, Session};
@@ -69,7 +70,7 @@ pub fn main(targets: Vec<Target>) -> ExitCode {
 fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) -> ExitCode {
     let name = std::env::args_os().next();
     let name = name.as_ref().and_then(|program| Path::new(program).file_stem());
-    let name = name.map_or_else(|| "misrule".to_owned(), |name| name.to_string_lossy().into_owned());
+    let name = name.map_or_else(|| "misrule".to_owned(), |name| quoted(&name.to_string_lossy()));
     let mut out = Quiet(io::stdout());
     let mut err = Quiet(io::stderr());
     let mut session = Session {
@@ -113,9 +114,10 @@ fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
     };
     let result = result.and_then(|code| Ok(session.out.flush().map(|()| code)?));
     result.unwrap_or_else(|error| {
-        let _ = writeln!(session.err, "error: {error}");
+        let text = config::without_passwords(&error.to_string(), &arguments);
+        let _ = writeln!(session.err, "error: {text}");
         if arguments.iter().any(|argument| argument == "--json") {
-            let object = json!({ "error": error.to_string(), "code": error.code() });
+            let object = json!({ "error": text, "code": error.code() });
             let _ = session::write_json(session, &object);
         }
         error.code()

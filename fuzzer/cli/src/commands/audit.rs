@@ -12,6 +12,7 @@ use crate::session::Session;
 use crate::{interrupt, numbers, resolve};
 use clap::Args;
 use misrule_engine::{Audit, AuditOptions, AuditRow, audit};
+use misrule_host::files::quoted;
 use misrule_report::terminal::{self, grouped};
 use misrule_report::wilson;
 use misrule_world::{DiskPreset, Run, Setup, Target, mix};
@@ -256,7 +257,7 @@ impl Summary<'_> {
                     100.0 * interval.end()
                 )?;
             }
-            writeln!(session.out, "  {} replay {}", session.name, text("path"))?;
+            writeln!(session.out, "  {} replay {}", session.name, quoted(&text("path")))?;
         }
         let steps: u64 = self.audit.steps.iter().sum();
         writeln!(

@@ -13,6 +13,7 @@ use crate::{interrupt, numbers, shown};
 use clap::Args;
 use misrule_engine::{CrashCounts, CrashOptions, CrashReport, crash_states};
 use misrule_files::spec::evaluated;
+use misrule_host::files::quoted;
 use misrule_report::terminal::{self, grouped};
 use misrule_world::text::choice_line;
 use serde_json::{Value, json};
@@ -285,7 +286,7 @@ fn write_states(session: &mut Session<'_>, counts: &CrashCounts, failures: &[Val
         let text = |field: &str| terminal::clean(failure[field].as_str().unwrap_or_default());
         writeln!(session.out, "\nFAILED      {}: {}", text("property"), headline(failure))?;
         writeln!(session.out, "states      {}", failure["count"])?;
-        writeln!(session.out, "replay      {} replay {}", session.name, text("path"))?;
+        writeln!(session.out, "replay      {} replay {}", session.name, quoted(&text("path")))?;
     }
     Ok(())
 }

@@ -19,6 +19,7 @@ use misrule_host::deadline::{Deadline, EXPLAIN_FOR};
 use misrule_report as report;
 use misrule_world::{Choice, Header, Run, Schedule, Settings, Setup, Target, Violation};
 use serde_json::{Value, json};
+use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -62,8 +63,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut loaded = schedules::load_with(session, &arguments.file, None, spec.as_ref())?;
     commands::announce(session, &loaded)?;
     let (out, is_in_place) = destination(arguments, session, Path::new(&loaded.path), spec.is_some())?;
+    let save = saver(is_in_place);
     if loaded.ends_process() && session.program.is_some() {
-        return ends_process(arguments, session, &mut loaded, &out);
+        return ends_process(arguments, session, &mut loaded, &out, &save);
     }
     let checked = loaded.replay(!loaded.target.capabilities().replays_exactly, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
@@ -84,7 +86,6 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     // A failure's own schedule must agree with its report at all times.
     let interim = if is_in_place { out.with_file_name("shorter.schedule") } else { out.clone() };
     let _watchdog = watchdog(arguments, session, &interim, &file);
-    let path = session.at(&out);
     let interim = session.at(&interim);
     let deadline = Deadline::if_slow(target, arguments.time.unwrap_or(Duration::MAX));
     // The minimizer gets its own world, because `keep` needs the vocabulary of the loaded one to print
@@ -92,7 +93,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let time_limited = deadline.wrap_target(&loaded.attached);
     let run = &mut *open(&time_limited, &loaded.setup)?;
     let opened = Opened { target: &time_limited, setup: &loaded.setup, run, drawn: None, keeps_end: false };
-    let keep = |choices: &[Choice]| folder::write(&interim, &text(&loaded, &as_found, choices, None));
+    let keep = |choices: &[Choice]| save(&interim, &text(&loaded, &as_found, choices, None));
     let mut failure = shorten(arguments, session, opened, seed, violation, checked.replay, &keep);
     let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;
     failure.shrunk = Shrunk::between(&as_found, &smallest.settings);
@@ -110,7 +111,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let hash = target
             .recorded_of(&*run, &replay.trace_hash)
             .filter(|_| same == Some(true) || target.capabilities().replays_exactly);
-        folder::write(&path, &text(&loaded, &as_found, &failure.minimized, hash))?;
+        save(&session.at(&out), &text(&loaded, &as_found, &failure.minimized, hash))?;
     }
     if is_in_place {
         let _ = std::fs::remove_file(&interim);
@@ -139,7 +140,7 @@ fn destination(
     file: &Path,
     has_spec: bool,
 ) -> Result<(PathBuf, bool), Error> {
-    let out = arguments.out.clone().unwrap_or_else(|| beside(file));
+    let out = arguments.out.clone().unwrap_or_else(|| beside(session, file));
     // A schedule that a campaign has partly minimized is updated in place. `found.schedule` beside it stays
     // as it was.
     let is_in_place = arguments.out.is_none() && out == file;
@@ -152,6 +153,16 @@ fn destination(
         folder::check_new(session, &out)?;
     }
     Ok((out, is_in_place))
+}
+
+/// Writes each better result. Unless it `may_replace`, the first one must be a new file: another may have
+/// appeared since the command began.
+fn saver(may_replace: bool) -> impl Fn(&Path, &str) -> Result<(), Error> {
+    let is_ours = Cell::new(may_replace);
+    move |path, text| {
+        let write = if is_ours.get() { folder::write } else { folder::write_new };
+        write(path, text).inspect(|()| is_ours.set(true))
+    }
 }
 
 fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, Error> {
@@ -216,11 +227,13 @@ fn ends_process(
     session: &mut Session<'_>,
     loaded: &mut Loaded<'_>,
     out: &Path,
+    save: &impl Fn(&Path, &str) -> Result<(), Error>,
 ) -> Result<u8, Error> {
     let before = loaded.file.schedule.choices.len();
     let stopwatch = Stopwatch::start();
     let in_time = || arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
-    let Some(minimized) = fatal::minimize(session, loaded, out, &in_time)? else {
+    let Some(minimized) = fatal::minimize(session, loaded, &|text| save(&session.at(out), text), &in_time)?
+    else {
         let file = loaded.path.clone();
         return no_violation(arguments, session, &file, before as u32);
     };
@@ -330,9 +343,12 @@ fn no_violation(
     Ok(OK)
 }
 
-/// `found.schedule` becomes `found.minimized.schedule`.
-fn beside(file: &Path) -> PathBuf {
-    if file.file_name().is_some_and(|name| name == "minimized.schedule") {
+/// `found.schedule` becomes `found.minimized.schedule`. Only the minimized schedule in a failure's directory
+/// is its own result: a copy elsewhere is the user's.
+fn beside(session: &Session<'_>, file: &Path) -> PathBuf {
+    let real = session.at(file).canonicalize().unwrap_or_default();
+    let failure = real.parent().and_then(|directory| folder::Name::parse(directory.file_name()?.to_str()?));
+    if file.ends_with(folder::MINIMIZED) && failure.is_some() {
         return file.to_owned();
     }
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();

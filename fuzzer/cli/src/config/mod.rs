@@ -28,6 +28,7 @@ use std::slice;
 use toml::de::{DeTable, DeValue};
 
 pub(crate) use position::with_position;
+pub(crate) use secret::without_passwords;
 
 /// The command that runs campaigns.
 const FUZZ: &str = "fuzz";
@@ -37,6 +38,10 @@ const JOIN: &str = "join";
 
 /// The flag that may be a table.
 const SET: &str = "set";
+
+/// The longest list of a campaign, which is as many settings as a schedule may have. Checking them takes
+/// quadratic time.
+const LIST_MAX: usize = 1_000;
 
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
@@ -54,14 +59,6 @@ pub(crate) enum Expanded {
 
 /// Replaces the name of a campaign in `arguments` with the campaign's options.
 pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<Expanded, Error> {
-    expand_or_print(session, arguments).map_err(|error| match error {
-        Error::Usage(text) => Error::Usage(secret::message(&text)),
-        Error::Input(text) => Error::Input(secret::message(&text)),
-        other => other,
-    })
-}
-
-fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<Expanded, Error> {
     let mut command = Cli::command();
     // The caller parses the arguments too, and reports what is wrong with them.
     let Ok(mut matches) = command.try_get_matches_from_mut(arguments.iter()) else {
@@ -331,6 +328,11 @@ impl<'a> Campaign<'a> {
                 DeValue::Array(list) if is_list(arg) => &list[..],
                 _ => slice::from_ref(value),
             };
+            if let Some(extra) = list.get(LIST_MAX) {
+                return Err(self
+                    .source
+                    .error(&extra.span(), &format!("a list has at most {LIST_MAX} values")));
+            }
             for value in list {
                 let text = match (value.get_ref(), scalar(value.get_ref())) {
                     (DeValue::Boolean(false), _) if !takes_values => continue,

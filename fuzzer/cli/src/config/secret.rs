@@ -1,4 +1,6 @@
-//! Keeps the password in the URL of `--join` out of all output.
+//! Keeps the passwords in URLs out of all errors, and out of `--print-config`.
+
+use std::ffi::OsString;
 
 /// What is printed in place of a secret.
 const HIDDEN: &str = "***";
@@ -24,8 +26,33 @@ fn shown(url: &str) -> Option<String> {
     is_valid.then(|| format!("{scheme}://{user}{rest}"))
 }
 
-/// A message that may quote a misplaced URL, without what lies between `://` and the last `@`.
-pub(super) fn message(text: &str) -> String {
-    let parts = text.split_once("://").and_then(|(before, rest)| Some((before, rest.rsplit_once('@')?.1)));
-    parts.map_or_else(|| text.to_owned(), |(before, after)| format!("{before}://{HIDDEN}@{after}"))
+/// An error without the passwords of the URLs that it quotes. Those among the command's `arguments` may also
+/// have spaces, or a wrong scheme.
+pub(crate) fn without_passwords(error: &str, arguments: &[OsString]) -> String {
+    let typed = arguments.iter().filter_map(|it| it.to_str()).filter(|it| it.contains('/'));
+    let in_error = error.split_whitespace().filter(|word| word.contains("://"));
+    let mut text = error.to_owned();
+    for url in typed.chain(in_error) {
+        // misrule's own advice has that word.
+        if let Some(user) = user_in(url).filter(|user| *user != ":PASSWORD") {
+            text = text.replace(&format!("{user}@"), &format!("{HIDDEN}@"));
+        }
+        let parameters = url.split(['?', '&']).skip(1).filter_map(|it| it.split_once('='));
+        for (name, value) in parameters.filter(|(name, _)| name.contains("pass")) {
+            let value = value.trim_end_matches(['`', '\'', '"', ':', ';', ',']);
+            text = text.replace(&format!("{name}={value}"), &format!("{name}={HIDDEN}"));
+        }
+    }
+    text
+}
+
+/// What lies between the scheme and the last `@`, if that can be a user and a password.
+fn user_in(url: &str) -> Option<&str> {
+    let (before, _) = url.rsplit_once('@')?;
+    let user = match before.split_once(":/") {
+        Some((_, rest)) => rest.trim_start_matches('/'),
+        None => before.split_once(':')?.1,
+    };
+    // Without a colon, a slash begins the path.
+    (!user.is_empty() && (user.contains(':') || !user.contains('/'))).then_some(user)
 }

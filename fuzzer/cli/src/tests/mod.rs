@@ -24,6 +24,7 @@ mod json;
 #[cfg(feature = "lab")]
 mod lens;
 mod library;
+mod losses;
 mod migrate;
 mod model;
 mod names;

@@ -2,6 +2,7 @@
 
 use crate::folder::{AS_FOUND, MINIMIZED, Name, directories};
 use crate::migrate::Layout;
+use crate::progress;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::until::fingerprint_in_id;
@@ -52,7 +53,7 @@ fn all_failures(session: &Session<'_>) -> Vec<(String, Name, PathBuf)> {
 
 /// The ID in a failure's record. Those of earlier releases have none.
 fn id_in(directory: &Path) -> Option<String> {
-    let bytes = Layout::ALL.iter().find_map(|layout| std::fs::read(directory.join(layout.json)).ok())?;
+    let bytes = Layout::ALL.iter().find_map(|layout| progress::read(&directory.join(layout.json)).ok())?;
     Some(serde_json::from_slice::<serde_json::Value>(&bytes).ok()?["id"].as_str()?.to_owned())
 }
 

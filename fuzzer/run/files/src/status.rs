@@ -1,5 +1,6 @@
 //! The status of a campaign: the content of `status.json`, and a line of `stats.jsonl`.
 
+use misrule_host::files::quoted;
 use misrule_host::process;
 use misrule_report::Exercised;
 use misrule_report::terminal::{clean, counted};
@@ -188,7 +189,10 @@ impl BugStatus {
             Stage::Ongoing if *count == 1 => "ongoing, found once".to_owned(),
             Stage::Ongoing => format!("ongoing, found {}", counted(*count, "time")),
             Stage::Changed => {
-                format!("fails no longer as recorded; after a fix, run {program} regress --fixed {name}")
+                format!(
+                    "fails no longer as recorded; after a fix, run {program} regress --fixed {}",
+                    quoted(name)
+                )
             }
             Stage::Fixed => "fixed".to_owned(),
             Stage::Back => "fixed, but a guard no longer passes".to_owned(),

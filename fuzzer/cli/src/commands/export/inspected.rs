@@ -2,7 +2,7 @@
 
 use super::{Arguments, Format, disk};
 use crate::exit::Error;
-use misrule_host::files::part;
+use misrule_host::files::{part, rename_new};
 use misrule_world::inspect::{CoreFile, Inspector};
 use misrule_world::{NodeId, Run};
 use serde::Serialize;
@@ -100,7 +100,7 @@ impl<'a> Export<'a> {
             Some(_) => {}
             None => self.write_nodes(last, run)?,
         }
-        fs::rename(&self.part, &self.path).map_err(unwritten(self.out))
+        rename_new(&self.part, &self.path).map_err(unwritten(self.out))
     }
 
     fn write_nodes(&mut self, step: u32, run: &dyn Run) -> Result<(), Error> {

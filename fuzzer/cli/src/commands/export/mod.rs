@@ -188,7 +188,7 @@ fn write(
     session: &mut Session<'_>,
 ) -> Result<u8, Error> {
     if let Some(out) = &arguments.out {
-        folder::write(&session.at(out), text)?;
+        folder::write_new(&session.at(out), text)?;
     }
     if arguments.json {
         let mut object = as_json(arguments, loaded, checked);

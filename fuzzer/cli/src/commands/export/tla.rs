@@ -48,7 +48,12 @@ pub(super) fn run(
         session.out,
         "With tla2tools.jar in CLASSPATH, and the CommunityModules if you extend one, run:"
     )?;
-    writeln!(session.out, "  cd {} && java -XX:+UseParallelGC tlc2.TLC {}", quoted(&out), export.module)?;
+    writeln!(
+        session.out,
+        "  cd {} && java -XX:+UseParallelGC tlc2.TLC {}",
+        quoted(&out),
+        quoted(&export.module)
+    )?;
     writeln!(session.out, "\nIf TLC finds no error, it confirms:")?;
     for claim in &export.claims {
         writeln!(session.out, "  {}", clean(claim))?;

@@ -85,8 +85,7 @@ fn command(flags: &Test, notes: &mut Vec<String>) -> Result<String, Error> {
             "`{word}` does not begin with `--`, so it goes to the node's program, as in Maelstrom"
         ));
     }
-    let word = |word: &String| if word.is_empty() { "''".to_owned() } else { quoted(word) };
-    Ok(words.into_iter().map(word).collect::<Vec<_>>().join(" "))
+    Ok(words.into_iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
 }
 
 fn nodes_and_clients(flags: &Test, names: &[String], notes: &mut Vec<String>) -> Vec<(&'static str, String)> {

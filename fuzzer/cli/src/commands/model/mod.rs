@@ -282,7 +282,7 @@ fn run_graph(graph: &Graph, session: &mut Session<'_>) -> Result<u8, Error> {
     }
     let dot = model.dot(graph.states_max)?;
     if let Some(path) = &graph.out {
-        folder::write(&session.at(path), &dot)?;
+        folder::write_new(&session.at(path), &dot)?;
     }
     let last = format!("{} bytes={}", last_line(&model), dot.len());
     match (&graph.out, graph.json) {

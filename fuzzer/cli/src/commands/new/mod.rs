@@ -8,7 +8,7 @@ use super::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::session::Session;
 use clap::{Args, ValueEnum};
-use misrule_host::files::{part, quoted};
+use misrule_host::files::{part, quoted, rename_new};
 use serde_json::json;
 use source::Source;
 use std::fs;
@@ -144,7 +144,7 @@ fn create(
     let made = fs::canonicalize(&part)
         .map_err(cannot)
         .and_then(|part| fill(&part))
-        .and_then(|()| fs::rename(&part, &folder).map_err(cannot));
+        .and_then(|()| rename_new(&part, &folder).map_err(cannot));
     if made.is_err() {
         let _ = fs::remove_dir_all(&part);
     }

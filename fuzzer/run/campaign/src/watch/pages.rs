@@ -203,7 +203,7 @@ impl Pages {
             message: shown::split(&text("checker", ""), &text("message", "")).0.to_owned(),
             link: has_page.then(|| format!("{within}/{page}")),
             facts: facts.into_iter().filter_map(|(is_known, fact)| is_known.then_some(fact)).collect(),
-            command: format!("{} {command} {}/{within}", self.program, self.shown),
+            command: format!("{} {command} {}/{}", self.program, self.shown, quoted(&within)),
             known: reported.known || json["known"] == true,
             ..FailureEntry::default()
         };

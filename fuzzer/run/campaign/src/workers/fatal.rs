@@ -4,7 +4,6 @@
 use crate::options::Limits;
 use crate::workers::{Event, Order, Pool, read_journal};
 use misrule_engine::{Attempts, Budget, Fingerprint, Minimized, minimize_with};
-use misrule_files::folder::write;
 use misrule_files::schedules::Loaded;
 use misrule_files::spec::Spec;
 use misrule_host::exit::Error;
@@ -14,12 +13,12 @@ use misrule_world::{Choice, ScheduleFile, text};
 use std::cell::Cell;
 use std::path::Path;
 
-/// Minimizes while `in_time` says so, and writes each better schedule to `out`. Returns `None` if the
+/// Minimizes while `in_time` says so, and passes each better schedule to `save`. Returns `None` if the
 /// schedule does not end its process as its header records.
 pub fn minimize(
     session: &Session<'_>,
     loaded: &mut Loaded<'_>,
-    out: &Path,
+    save: &dyn Fn(&str) -> Result<(), Error>,
     in_time: &dyn Fn() -> bool,
 ) -> Result<Option<Minimized>, Error> {
     let Some(pool) = Pool::new(session, 1, Limits::default(), None) else { return Ok(None) };
@@ -39,7 +38,7 @@ pub fn minimize(
         Attempter { pool, wanted, spec, journal: &directory.path().join("journal"), goes_on: &goes_on };
     let file = &loaded.file;
     let error = Cell::new(None);
-    let keep = |choices: &[Choice]| write(&session.at(out), &print(file, choices));
+    let keep = |choices: &[Choice]| save(&print(file, choices));
     let mut attempt = |choices: &[Choice]| {
         let executed = worker.attempt(print(file, choices));
         executed.unwrap_or_else(|problem| error.replace(Some(problem)).and(None))

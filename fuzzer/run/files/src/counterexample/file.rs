@@ -3,7 +3,7 @@
 use super::formats::Problem;
 use crate::folder::write;
 use misrule_host::exit::Error;
-use misrule_host::files::read_text;
+use misrule_host::files::{read_text, read_text_up_to};
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use misrule_report::terminal::clean;
@@ -12,6 +12,9 @@ use std::path::Path;
 
 /// The file of a run that has a copy of the counterexample.
 const COPY: &str = "counterexample-copy";
+
+/// Leaves 16 KiB for each state of the longest behavior. Parsing a larger file would take seconds.
+const BYTES_MAX: usize = 16 << 20;
 
 /// A counterexample that was read. Workers get it whole, so the file may change while a campaign runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -23,7 +26,7 @@ pub struct Counterexample {
 impl Counterexample {
     /// Reads the file at `path`.
     pub fn read(session: &Session<'_>, path: &str) -> Result<Self, Error> {
-        Ok(Self { path: path.to_owned(), text: read_text(session, Path::new(path))? })
+        Ok(Self { path: path.to_owned(), text: read_text_up_to(session, Path::new(path), BYTES_MAX)? })
     }
 
     /// Reads the copy in the run directory of a campaign that began with the file at `path`.

@@ -1,6 +1,7 @@
 //! `failure.json`.
 
 use crate::migrate::Layout;
+use crate::progress;
 use misrule_engine::{Failure, Shrunk, Source};
 use misrule_report as report;
 use misrule_search::Found;
@@ -122,7 +123,8 @@ impl Record {
 
     /// The record in a failure's directory, if it has one that can be read.
     pub fn read(directory: &Path) -> Option<Self> {
-        let bytes = Layout::ALL.iter().find_map(|layout| std::fs::read(directory.join(layout.json)).ok())?;
+        let bytes =
+            Layout::ALL.iter().find_map(|layout| progress::read(&directory.join(layout.json)).ok())?;
         serde_json::from_slice(&bytes).ok()
     }
 
