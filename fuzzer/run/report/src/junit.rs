@@ -58,15 +58,15 @@ pub fn document(cases: &[Case], program: &str) -> String {
 fn write_case(Case { suite, name, seconds, end }: &Case, out: &mut String) {
     let [suite, name] = [suite, name].map(|text| safe(text));
     let _ = write!(out, "    <testcase classname=\"{suite}\" name=\"{name}\" time=\"{seconds:.3}\"");
+    // Jenkins shows the attribute `message`, but GitLab only the element's text.
     let inside = |element: &str, Problem { kind, message, next }: &Problem| {
         let [kind, message, next] = [kind, message, next].map(|text| safe(text));
-        format!(
-            ">\n      <{element} type=\"{kind}\" message=\"{message}\">{next}</{element}>\n    </testcase>\n"
-        )
+        let start = format!("<{element} type=\"{kind}\" message=\"{message}\">");
+        format!(">\n      {start}{message}\n{next}</{element}>\n    </testcase>\n")
     };
     let rest = match end {
         End::Passed => "/>\n".to_owned(),
-        End::Skipped(why) => format!("><skipped message=\"{}\"/></testcase>\n", safe(why)),
+        End::Skipped(why) => format!("><skipped message=\"{0}\">{0}</skipped></testcase>\n", safe(why)),
         End::Failure(problem) => inside("failure", problem),
         End::Error(problem) => inside("error", problem),
     };
@@ -84,4 +84,22 @@ fn totals(cases: &[Case]) -> String {
 /// Escapes text for XML, which forbids control characters, U+FFFE and U+FFFF.
 fn safe(text: &str) -> String {
     escape(&clean(text)).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Case, End, Problem, document};
+
+    #[test]
+    fn the_text_of_each_result_says_what_has_happened() {
+        let problem = Problem { kind: "new".into(), message: "a < b".into(), next: "replay it".into() };
+        for (end, text) in [
+            (End::Failure(problem.clone()), ">a &lt; b\nreplay it</failure>"),
+            (End::Error(problem), ">a &lt; b\nreplay it</error>"),
+            (End::Skipped("a < b".into()), ">a &lt; b</skipped>"),
+        ] {
+            let xml = document(&[Case { suite: "s".into(), name: "n".into(), seconds: 0.0, end }], "p");
+            assert!(xml.contains(&format!("message=\"a &lt; b\"{text}")), "{xml}");
+        }
+    }
 }
