@@ -1,7 +1,7 @@
 //! misrule's object store as a program, for a role among servers.
 //!
-//! A schedule of servers has no choices for a program's own faults. So the store writes a byte to a file
-//! wherever a fault could strike, and the faults of its node's disk become those of S3.
+//! A schedule of servers has no choices for a program's own faults. So the store writes, syncs or reads a
+//! file wherever a fault could strike, and the faults of its node's disk become those of S3.
 
 use misrule_tokio::s3::{self, Fault};
 use std::fs::File;
@@ -11,19 +11,22 @@ use tokio::net::TcpListener;
 
 const USAGE: &str = "usage: misrule-s3 ADDRESS:PORT";
 const EXIT_USAGE: u8 = 64;
+const FILE: &str = "misrule-s3.faults";
 
 fn strikes(fault: Fault) -> bool {
-    let touch = || {
-        let mut file = File::create("misrule-s3.faults")?;
+    let touch = || match fault {
+        Fault::Throttle | Fault::ErrorAfterWrite => File::create(FILE)?.write_all(b"."),
         // A sync that stalls is the delay, so its result does not count.
-        if fault == Fault::Delay { file.sync_data().or(Ok(())) } else { file.write_all(b".") }
+        Fault::Delay => File::create(FILE)?.sync_data().or(Ok(())),
+        // A schedule counts reads apart from writes, so these faults do not shift the others.
+        _ => std::fs::read(FILE).map(drop),
     };
     touch().is_err()
 }
 
 async fn serve(address: &str) -> io::Result<()> {
     // In a directory that cannot be written, every request would be throttled.
-    File::create("misrule-s3.faults")?;
+    File::create(FILE)?;
     s3::serve(TcpListener::bind(address).await?, strikes).await
 }
 

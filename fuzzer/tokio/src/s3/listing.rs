@@ -36,7 +36,13 @@ impl Query<'_> {
         if self.encoding.is_some() { urlencoding::encode(name).replace("%2F", "/") } else { name.to_owned() }
     }
 
-    pub(super) fn page(&self, bucket: &BTreeMap<String, Object>) -> Page {
+    /// `is_cut` says whether to list only half. A page never becomes empty that way.
+    pub(super) fn page(&self, bucket: &BTreeMap<String, Object>, is_cut: impl FnOnce() -> bool) -> Page {
+        let whole = self.page_of(self.limit(), bucket);
+        if whole.count > 1 && is_cut() { self.page_of(whole.count / 2, bucket) } else { whole }
+    }
+
+    fn page_of(&self, limit: i32, bucket: &BTreeMap<String, Object>) -> Page {
         let prefix = self.prefix.unwrap_or_default();
         let first = prefix.max(self.after.unwrap_or_default());
         let from_first = bucket.range::<str, _>((Bound::Included(first), Bound::Unbounded));
@@ -49,7 +55,7 @@ impl Query<'_> {
             if last.is_some_and(|last| name <= last) {
                 continue;
             }
-            if page.count == self.limit() {
+            if page.count == limit {
                 page.next = last.filter(|_| page.count > 0).map(str::to_owned);
                 break;
             }

@@ -5,16 +5,22 @@
 //! key [`SECRET`]. Every bucket exists. `docs/guides/services.md` lists the faults.
 //!
 //! The store can get, head, put, copy, delete and list objects, with ranges, conditions and multipart
-//! uploads. Other operations get `501 NotImplemented`. It has no versions, object tags, permissions,
-//! checksums or `409 ConditionalRequestConflict`. It has its own clock, so bound the drift with a contract
-//! such as `tcp,clock=within-10%` if your system compares an object's time with its own.
+//! uploads. Other operations get `501 NotImplemented`. It has no versions, object tags, permissions or
+//! checksums. It has its own clock, so bound the drift with a contract such as `tcp,clock=within-10%` if your
+//! system compares an object's time with its own.
 
+mod contents;
+mod fault;
 mod listing;
 mod objects;
 mod operations;
 
+pub use fault::Fault;
+
 use crate::{Host, fault_strikes};
+use fault::DELAY;
 use hyper::body::Incoming;
+use hyper::http::request::Parts;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
@@ -26,7 +32,6 @@ use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::{Body, HttpResponse, S3Error, S3ErrorCode, S3Result};
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::net::TcpListener;
 
 /// The address of [`host`].
@@ -34,44 +39,18 @@ pub const ENDPOINT: &str = "http://s3:9000";
 /// The secret key of every access key. Requests without a signature are accepted too.
 pub const SECRET: &str = "misrule";
 
-/// How long [`Fault::Delay`] holds a request, on the store's clock.
-const DELAY: Duration = Duration::from_secs(1);
 /// The largest body of a request. All objects are in memory, and a schedule runs many times.
 const BODY_BYTES_MAX: usize = 256 << 20;
-
-/// A fault of the store. Each hits one request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Fault {
-    /// The request has no effect, and gets `503 SlowDown`.
-    Throttle,
-    /// The request takes effect later, even if its client has given up by then.
-    Delay,
-    /// A write takes effect, and gets `500 InternalError`.
-    ErrorAfterWrite,
-}
-
-impl Fault {
-    /// Its name in schedules, and for [`Host::own_faults`].
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Throttle => "throttle",
-            Self::Delay => "delay",
-            Self::ErrorAfterWrite => "error-after-write",
-        }
-    }
-}
 
 /// The store as the host `s3`. It is empty at the start of each execution, and has all its faults.
 pub fn host() -> Host {
     let main = |_| async {
         let listener = TcpListener::bind("0.0.0.0:9000").await?;
         // S3 loses nothing, even if the adapter lets the host crash.
-        let store = crate::per_execution(|store: &mut operations::Store| store.clone());
+        let store = crate::per_execution(|contents: &mut contents::Shared| contents.clone());
         serve_store(store.unwrap_or_default(), listener, |fault| fault_strikes(fault.name())).await
     };
-    Host::new("s3", main)
-        .own_faults(&[Fault::Throttle, Fault::Delay, Fault::ErrorAfterWrite].map(Fault::name))
+    Host::new("s3", main).own_faults(&Fault::ALL.map(Fault::name))
 }
 
 /// Serves an empty store. `strikes` is asked wherever a fault could hit a request.
@@ -79,18 +58,18 @@ pub fn host() -> Host {
 /// # Errors
 /// If the listener fails.
 pub async fn serve(listener: TcpListener, strikes: fn(Fault) -> bool) -> io::Result<()> {
-    serve_store(operations::Store::default(), listener, strikes).await
+    serve_store(contents::Shared::default(), listener, strikes).await
 }
 
 async fn serve_store(
-    store: operations::Store,
+    contents: contents::Shared,
     listener: TcpListener,
     strikes: fn(Fault) -> bool,
 ) -> io::Result<()> {
     let mut config = S3Config::default();
     // The clocks of nodes drift apart without a bound.
     config.presigned_url_max_skew_time_secs = u32::MAX;
-    let mut builder = S3ServiceBuilder::new(store);
+    let mut builder = S3ServiceBuilder::new(operations::Store { contents, strikes });
     builder.set_config(Arc::new(StaticConfigProvider::new(Arc::new(config))));
     builder.set_auth(Anyone);
     builder.set_access(Anyone);
@@ -116,6 +95,11 @@ async fn answer(service: S3Service, request: Request<Incoming>, strikes: fn(Faul
     if strikes(Fault::Throttle) {
         return error(S3ErrorCode::SlowDown);
     }
+    if answers_early(&head) && strikes(Fault::ErrorInBody) {
+        let mut response = error(S3ErrorCode::InternalError)?;
+        *response.status_mut() = StatusCode::OK;
+        return Ok(response);
+    }
     let is_write = ![Method::GET, Method::HEAD].contains(&head.method);
     // Hyper drops this function's future if the client hangs up, but S3 carries a request out.
     let carried_out = tokio::spawn(async move {
@@ -132,6 +116,12 @@ async fn answer(service: S3Service, request: Request<Incoming>, strikes: fn(Faul
         *response.body_mut() = Body::empty();
     }
     Ok(response)
+}
+
+/// S3 sends the status of a copy, or of an upload's completion, before it does the work.
+fn answers_early(head: &Parts) -> bool {
+    let names_upload = head.uri.query().unwrap_or_default().split('&').any(|it| it.starts_with("uploadId="));
+    head.headers.contains_key("x-amz-copy-source") || head.method == Method::POST && names_upload
 }
 
 fn error(code: S3ErrorCode) -> Answered {

@@ -9,6 +9,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Each part of an upload but the last must have this many bytes.
 const PART_BYTES_MIN: usize = 5 << 20;
+/// The most bytes in the names and values of an object's metadata.
+const METADATA_BYTES_MAX: usize = 2 << 10;
 
 /// The headers that are stored with an object.
 #[derive(Clone, Default)]
@@ -19,6 +21,13 @@ pub(super) struct Headers {
     pub(super) content_encoding: Option<String>,
     pub(super) content_language: Option<String>,
     pub(super) content_type: Option<String>,
+}
+
+impl Headers {
+    pub(super) fn checked(self) -> S3Result<Self> {
+        let bytes: usize = self.metadata.iter().flatten().map(|(name, value)| name.len() + value.len()).sum();
+        if bytes > METADATA_BYTES_MAX { Err(s3_error!(MetadataTooLarge)) } else { Ok(self) }
+    }
 }
 
 #[derive(Clone)]
@@ -59,20 +68,38 @@ impl Object {
     }
 }
 
-/// Checks the conditions of a write against the object that it would replace.
-pub(super) fn check_write(
-    old: Option<&Object>,
-    if_match: Option<&ETagCondition>,
-    if_none_match: Option<&ETagCondition>,
-) -> S3Result<()> {
-    match (old, if_match, if_none_match) {
-        (_, _, Some(ETagCondition::ETag(_))) => {
-            Err(s3_error!(NotImplemented, "If-None-Match takes only `*`"))
+/// The condition of a write or a deletion on the object that is there.
+#[derive(PartialEq, Eq)]
+pub(super) enum Replaces {
+    Anything,
+    Nothing,
+    Matching(ETagCondition),
+}
+
+impl Replaces {
+    pub(super) fn of_write(
+        if_match: Option<ETagCondition>,
+        if_none_match: Option<ETagCondition>,
+    ) -> S3Result<Self> {
+        match (if_match, if_none_match) {
+            (None, None) => Ok(Self::Anything),
+            (None, Some(ETagCondition::Any)) => Ok(Self::Nothing),
+            (Some(tag @ ETagCondition::ETag(_)), None) => Ok(Self::Matching(tag)),
+            _ => Err(s3_error!(NotImplemented, "a write takes If-Match with a tag, or If-None-Match: *")),
         }
-        (None, Some(_), _) => Err(s3_error!(NoSuchKey)),
-        (Some(_), _, Some(_)) => Err(s3_error!(PreconditionFailed)),
-        (Some(old), Some(condition), _) if !old.meets(condition) => Err(s3_error!(PreconditionFailed)),
-        _ => Ok(()),
+    }
+
+    pub(super) fn of_deletion(if_match: Option<ETagCondition>) -> Self {
+        if_match.map_or(Self::Anything, Self::Matching)
+    }
+
+    pub(super) fn check(&self, old: Option<&Object>) -> S3Result<()> {
+        match (self, old) {
+            (Self::Matching(_), None) => Err(s3_error!(NoSuchKey)),
+            (Self::Matching(condition), Some(old)) if old.meets(condition) => Ok(()),
+            (Self::Anything, _) | (Self::Nothing, None) => Ok(()),
+            _ => Err(s3_error!(PreconditionFailed)),
+        }
     }
 }
 
@@ -96,7 +123,8 @@ impl Conditions {
         }
         Ok(match &self.none_matches {
             Some(condition) => !object.meets(condition),
-            None => self.modified_since.as_ref().is_none_or(|since| object.modified > *since),
+            // S3 ignores a time in the future.
+            None => self.modified_since.as_ref().is_none_or(|at| object.modified > *at || *at > now()),
         })
     }
 }
@@ -106,6 +134,8 @@ pub(super) struct Upload {
     pub(super) headers: Headers,
     /// The object gets this time, and not that of the completion.
     pub(super) initiated: Timestamp,
+    /// How often its key had been written or deleted when it began.
+    pub(super) changes: u64,
     pub(super) parts: BTreeMap<i32, Bytes>,
 }
 

@@ -1,61 +1,52 @@
 //! The operations of S3 that the store has. Each is atomic, since S3 is strongly consistent. `s3s` answers
 //! all others with `NotImplemented`.
 
+use super::contents::{Contents, Place, Shared};
+use super::fault::{DELAY, Fault};
 use super::listing::Query;
-use super::objects::{Conditions, Headers, Object, Upload, check_write, now, tag_of};
+use super::objects::{Conditions, Headers, Object, Replaces, now, tag_of};
 use hyper::body::Bytes;
 use s3s::dto::{self, CopySource, ETagCondition, MetadataDirective, Range, StreamingBlob};
 use s3s::{Body, S3, S3Request, S3Response, S3Result, s3_error};
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::ops::RangeInclusive;
+use std::sync::{MutexGuard, PoisonError};
 
-const PART_NUMBERS: std::ops::RangeInclusive<i32> = 1..=10_000;
+const PART_NUMBERS: RangeInclusive<i32> = 1..=10_000;
+/// How many keys one `DeleteObjects` may have.
+const KEYS_TO_DELETE: RangeInclusive<usize> = 1..=1_000;
 
-/// A handle to the contents.
-#[derive(Clone, Default)]
-pub(super) struct Store(Arc<Mutex<Contents>>);
-
-#[derive(Default)]
-struct Contents {
-    buckets: BTreeMap<String, BTreeMap<String, Object>>,
-    /// By bucket, key and ID.
-    uploads: BTreeMap<[String; 3], Upload>,
-    uploads_begun: u64,
-}
-
-impl Contents {
-    fn bucket(&mut self, name: &str) -> &mut BTreeMap<String, Object> {
-        self.buckets.entry(name.to_owned()).or_default()
-    }
-
-    fn write(
-        &mut self,
-        [bucket, key]: [&str; 2],
-        object: Object,
-        if_match: Option<&ETagCondition>,
-        if_none_match: Option<&ETagCondition>,
-    ) -> S3Result<()> {
-        let bucket = self.bucket(bucket);
-        check_write(bucket.get(key), if_match, if_none_match)?;
-        bucket.insert(key.to_owned(), object);
-        Ok(())
-    }
-
-    fn delete(&mut self, bucket: &str, key: &str, if_match: Option<&ETagCondition>) -> S3Result<()> {
-        let bucket = self.bucket(bucket);
-        check_write(bucket.get(key), if_match, None)?;
-        bucket.remove(key);
-        Ok(())
-    }
+pub(super) struct Store {
+    pub(super) contents: Shared,
+    pub(super) strikes: fn(Fault) -> bool,
 }
 
 impl Store {
     fn contents(&self) -> MutexGuard<'_, Contents> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.contents.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn object(&self, bucket: &str, key: &str) -> S3Result<Object> {
         self.contents().bucket(bucket).get(key).cloned().ok_or(s3_error!(NoSuchKey))
+    }
+
+    /// A conflict needs a write that overlaps this one: some clients take it for a race that they have lost.
+    async fn write(&self, place: &Place, object: Object, replaces: &Replaces) -> S3Result<()> {
+        if *replaces != Replaces::Anything && (self.strikes)(Fault::Conflict) {
+            let before = self.contents().changes(place);
+            tokio::time::sleep(DELAY).await;
+            if self.contents().changes(place) != before {
+                return Err(s3_error!(ConditionalRequestConflict));
+            }
+        }
+        self.contents().write(place, object, replaces)
+    }
+
+    fn add_part(&self, upload: &(Place, String), number: i32, bytes: Bytes) -> S3Result<dto::ETag> {
+        if !PART_NUMBERS.contains(&number) {
+            return Err(s3_error!(InvalidArgument, "a part's number is from 1 to 10000"));
+        }
+        let tag = tag_of(&bytes);
+        self.contents().add_part(upload, number, bytes).map(|()| tag)
     }
 }
 
@@ -68,6 +59,22 @@ async fn bytes_of(body: Option<StreamingBlob>) -> S3Result<Bytes> {
 
 fn refuse_version(is_named: bool) -> S3Result<()> {
     if is_named { Err(s3_error!(NotImplemented, "the store keeps no versions")) } else { Ok(()) }
+}
+
+/// Only a directory bucket can delete an object on the condition of its size or time.
+fn refuse_size_and_time(size: Option<i64>, time: Option<&dto::Timestamp>) -> S3Result<()> {
+    if size.is_some() || time.is_some() { Err(s3_error!(NotImplemented)) } else { Ok(()) }
+}
+
+/// The range of a copy, unlike that of a read, must have both ends, and lie within the object.
+fn part_to_copy(source: Bytes, range: Option<&str>) -> S3Result<Bytes> {
+    match range.map(Range::parse) {
+        None => Ok(source),
+        Some(Ok(Range::Int { first, last: Some(last) })) if last < source.len() as u64 => {
+            Ok(source.slice(first as usize..=last as usize))
+        }
+        Some(_) => Err(s3_error!(InvalidArgument, "a copy takes `bytes=FIRST-LAST`, within its source")),
+    }
 }
 
 /// The part of an object that a read asks for, and the header that describes it.
@@ -90,6 +97,7 @@ macro_rules! headers_of {
             content_language: $input.content_language,
             content_type: $input.content_type,
         }
+        .checked()?
     };
 }
 
@@ -173,44 +181,35 @@ impl S3 for Store {
         if input.write_offset_bytes.is_some() {
             return Err(s3_error!(NotImplemented, "the store cannot append"));
         }
+        let replaces = Replaces::of_write(input.if_match, input.if_none_match)?;
         let object = Object::new(bytes_of(input.body).await?, headers_of!(input));
         let e_tag = Some(object.tag.clone());
-        self.contents().write(
-            [&input.bucket, &input.key],
-            object,
-            input.if_match.as_ref(),
-            input.if_none_match.as_ref(),
-        )?;
+        self.write(&[input.bucket, input.key], object, &replaces).await?;
         Ok(S3Response::new(dto::PutObjectOutput { e_tag, ..Default::default() }))
     }
 
     async fn copy_object(&self, request: S3Request<dto::CopyObjectInput>) -> Reply<dto::CopyObjectOutput> {
         let input = request.input;
+        let replaces = Replaces::of_write(input.if_match, input.if_none_match)?;
         let source = source_of!(self, input);
-        let replaces = input.metadata_directive.is_some_and(|it| it.as_str() == MetadataDirective::REPLACE);
+        let has_headers =
+            input.metadata_directive.is_some_and(|it| it.as_str() == MetadataDirective::REPLACE);
         let is_same = matches!(&input.copy_source, CopySource::Bucket { bucket, key, .. }
             if **bucket == input.bucket && **key == input.key);
-        if is_same && !replaces {
-            return Err(s3_error!(InvalidRequest, "a copy onto itself must replace the metadata"));
+        let changes_storage = input.storage_class.is_some()
+            || input.server_side_encryption.is_some()
+            || input.sse_customer_algorithm.is_some()
+            || input.website_redirect_location.is_some();
+        if is_same && !has_headers && !changes_storage {
+            return Err(s3_error!(InvalidRequest, "a copy onto itself must change metadata or storage"));
         }
-        let object = Object::new(source.bytes, if replaces { headers_of!(input) } else { source.headers });
+        let object = Object::new(source.bytes, if has_headers { headers_of!(input) } else { source.headers });
         let result = dto::CopyObjectResult {
             e_tag: Some(object.tag.clone()),
             last_modified: Some(object.modified.clone()),
             ..Default::default()
         };
-        // `s3s` does not parse the conditions on a copy's destination.
-        let condition = |name| {
-            let parsed = request.headers.get(name).map(|it| ETagCondition::parse_http_header(it.as_bytes()));
-            parsed.transpose().map_err(|_| s3_error!(InvalidArgument))
-        };
-        let (if_match, if_none_match) = (condition("if-match")?, condition("if-none-match")?);
-        self.contents().write(
-            [&input.bucket, &input.key],
-            object,
-            if_match.as_ref(),
-            if_none_match.as_ref(),
-        )?;
+        self.write(&[input.bucket, input.key], object, &replaces).await?;
         Ok(S3Response::new(dto::CopyObjectOutput { copy_object_result: Some(result), ..Default::default() }))
     }
 
@@ -220,7 +219,8 @@ impl S3 for Store {
     ) -> Reply<dto::DeleteObjectOutput> {
         let input = request.input;
         refuse_version(input.version_id.is_some())?;
-        self.contents().delete(&input.bucket, &input.key, input.if_match.as_ref())?;
+        refuse_size_and_time(input.if_match_size, input.if_match_last_modified_time.as_ref())?;
+        self.contents().delete(&[input.bucket, input.key], &Replaces::of_deletion(input.if_match))?;
         Ok(S3Response::new(Default::default()))
     }
 
@@ -229,11 +229,22 @@ impl S3 for Store {
         request: S3Request<dto::DeleteObjectsInput>,
     ) -> Reply<dto::DeleteObjectsOutput> {
         let input = request.input;
-        refuse_version(input.delete.objects.iter().any(|object| object.version_id.is_some()))?;
+        if !KEYS_TO_DELETE.contains(&input.delete.objects.len()) {
+            return Err(s3_error!(MalformedXML, "a request deletes from 1 to 1000 keys"));
+        }
+        for object in &input.delete.objects {
+            refuse_version(object.version_id.is_some())?;
+            refuse_size_and_time(object.size, object.last_modified_time.as_ref())?;
+        }
         let mut deleted = Vec::new();
         let mut errors = Vec::new();
         for dto::ObjectIdentifier { key, e_tag, .. } in input.delete.objects {
-            let result = self.contents().delete(&input.bucket, &key, e_tag.map(ETagCondition::ETag).as_ref());
+            let result = if (self.strikes)(Fault::PartialDelete) {
+                Err(s3_error!(InternalError))
+            } else {
+                let replaces = Replaces::of_deletion(e_tag.map(ETagCondition::ETag));
+                self.contents().delete(&[input.bucket.clone(), key.clone()], &replaces)
+            };
             let key = Some(key);
             match result.map_err(|error| error.code().as_str().to_owned()) {
                 Ok(()) if input.delete.quiet == Some(true) => {}
@@ -269,7 +280,7 @@ impl S3 for Store {
             most: input.max_keys,
             encoding: input.encoding_type.as_ref(),
         };
-        let page = query.page(self.contents().bucket(&input.bucket));
+        let page = query.page(self.contents().bucket(&input.bucket), || (self.strikes)(Fault::ShortPage));
         Ok(S3Response::new(dto::ListObjectsV2Output {
             prefix: query.prefix.map(|it| query.encoded(it)),
             delimiter: query.delimiter.map(|it| query.encoded(it)),
@@ -292,11 +303,7 @@ impl S3 for Store {
         request: S3Request<dto::CreateMultipartUploadInput>,
     ) -> Reply<dto::CreateMultipartUploadOutput> {
         let input = request.input;
-        let mut contents = self.contents();
-        contents.uploads_begun += 1;
-        let id = contents.uploads_begun.to_string();
-        let upload = Upload { headers: headers_of!(input), initiated: now(), parts: BTreeMap::new() };
-        contents.uploads.insert([input.bucket.clone(), input.key.clone(), id.clone()], upload);
+        let id = self.contents().begin([input.bucket.clone(), input.key.clone()], headers_of!(input));
         Ok(S3Response::new(dto::CreateMultipartUploadOutput {
             bucket: Some(input.bucket),
             key: Some(input.key),
@@ -308,7 +315,7 @@ impl S3 for Store {
     async fn upload_part(&self, request: S3Request<dto::UploadPartInput>) -> Reply<dto::UploadPartOutput> {
         let input = request.input;
         let bytes = bytes_of(input.body).await?;
-        let e_tag = self.add_part(&[input.bucket, input.key, input.upload_id], input.part_number, bytes)?;
+        let e_tag = self.add_part(&([input.bucket, input.key], input.upload_id), input.part_number, bytes)?;
         Ok(S3Response::new(dto::UploadPartOutput { e_tag: Some(e_tag), ..Default::default() }))
     }
 
@@ -317,9 +324,8 @@ impl S3 for Store {
         request: S3Request<dto::UploadPartCopyInput>,
     ) -> Reply<dto::UploadPartCopyOutput> {
         let input = request.input;
-        let range = input.copy_source_range.as_deref().map(Range::parse).transpose();
-        let (bytes, _) = part_of(&source_of!(self, input), range.map_err(|_| s3_error!(InvalidArgument))?)?;
-        let e_tag = self.add_part(&[input.bucket, input.key, input.upload_id], input.part_number, bytes)?;
+        let bytes = part_to_copy(source_of!(self, input).bytes, input.copy_source_range.as_deref())?;
+        let e_tag = self.add_part(&([input.bucket, input.key], input.upload_id), input.part_number, bytes)?;
         let result =
             dto::CopyPartResult { e_tag: Some(e_tag), last_modified: Some(now()), ..Default::default() };
         Ok(S3Response::new(dto::UploadPartCopyOutput {
@@ -333,18 +339,10 @@ impl S3 for Store {
         request: S3Request<dto::CompleteMultipartUploadInput>,
     ) -> Reply<dto::CompleteMultipartUploadOutput> {
         let input = request.input;
-        let name = [input.bucket.clone(), input.key.clone(), input.upload_id];
+        let name = ([input.bucket.clone(), input.key.clone()], input.upload_id);
         let listed = input.multipart_upload.and_then(|it| it.parts).unwrap_or_default();
-        let mut contents = self.contents();
-        let object = contents.uploads.get(&name).ok_or(s3_error!(NoSuchUpload))?.assemble(&listed)?;
-        let e_tag = Some(object.tag.clone());
-        contents.write(
-            [&input.bucket, &input.key],
-            object,
-            input.if_match.as_ref(),
-            input.if_none_match.as_ref(),
-        )?;
-        contents.uploads.remove(&name);
+        let replaces = Replaces::of_write(input.if_match, input.if_none_match)?;
+        let e_tag = Some(self.contents().complete(name, listed, input.mpu_object_size, &replaces)?);
         Ok(S3Response::new(dto::CompleteMultipartUploadOutput {
             bucket: Some(input.bucket),
             key: Some(input.key),
@@ -358,18 +356,7 @@ impl S3 for Store {
         request: S3Request<dto::AbortMultipartUploadInput>,
     ) -> Reply<dto::AbortMultipartUploadOutput> {
         let input = request.input;
-        let aborted = self.contents().uploads.remove(&[input.bucket, input.key, input.upload_id]);
-        aborted.map(|_| S3Response::new(Default::default())).ok_or(s3_error!(NoSuchUpload))
-    }
-}
-
-impl Store {
-    fn add_part(&self, upload: &[String; 3], number: i32, bytes: Bytes) -> S3Result<dto::ETag> {
-        if !PART_NUMBERS.contains(&number) {
-            return Err(s3_error!(InvalidArgument, "a part's number is from 1 to 10000"));
-        }
-        let tag = tag_of(&bytes);
-        self.contents().uploads.get_mut(upload).ok_or(s3_error!(NoSuchUpload))?.parts.insert(number, bytes);
-        Ok(tag)
+        self.contents().abort(&([input.bucket, input.key], input.upload_id))?;
+        Ok(S3Response::new(Default::default()))
     }
 }

@@ -1,5 +1,7 @@
 //! The object store, with the real client of `object_store`.
 
+mod protocol;
+
 use misrule::{Campaign, RecoveryWhen};
 use misrule_tokio::{Answer, Node, Service, per_execution, per_node, s3};
 use object_store::aws::{AmazonS3, AmazonS3Builder, S3CopyIfNotExists};
@@ -35,6 +37,21 @@ async fn the_tests_of_object_store_pass() {
     integration::list_paginated(&store, &store).await;
     integration::copy_if_not_exists(&store).await;
     integration::put_opts(&store, true).await;
+}
+
+/// The client repeats a request after these errors, and follows the pages.
+#[tokio::test]
+async fn the_client_hides_errors_in_the_body_and_short_pages() {
+    static HAS_FAILED: AtomicBool = AtomicBool::new(false);
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let store = client(&format!("http://{}", listener.local_addr().unwrap()));
+    tokio::spawn(s3::serve(listener, |fault| match fault {
+        s3::Fault::ErrorInBody => !HAS_FAILED.fetch_not(SeqCst),
+        other => matches!(other, s3::Fault::ShortPage),
+    }));
+    integration::list_with_delimiter(&store).await;
+    integration::rename_and_copy(&store).await;
+    integration::copy_if_not_exists(&store).await;
 }
 
 #[tokio::test]
@@ -113,6 +130,6 @@ async fn a_throttled_write_has_no_effect_and_a_delayed_one_takes_a_second() {
 }
 
 #[test]
-fn throttling_and_delays_do_not_fail_a_sound_client() {
-    campaign(&["throttle", "delay"]).run().assert_ok();
+fn throttling_delays_and_conflicts_do_not_fail_a_sound_client() {
+    campaign(&["throttle", "delay", "conflict"]).run().assert_ok();
 }
