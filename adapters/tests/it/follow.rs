@@ -92,8 +92,10 @@ fn each_format_steers_to_the_same_node_from_misrule_toml() {
     for format in PREPARES {
         folder.write("found", format);
         let mut command = folder.command("fuzz prepares --seed 1 --workers 0 --executions 2000 --json");
-        let told = json(&command.current_dir(folder.at("below")).output().unwrap());
+        let output = command.current_dir(folder.at("below")).output().unwrap();
+        let told = json(&output);
         assert!(has_matched_all(&told), "{told:#}");
+        assert_eq!(output.status.code(), Some(2), "the file names no property, and nothing has failed");
         let path = folder.at("below").join(told["scenario"]["path"].as_str().unwrap());
         let schedule = fs::read_to_string(path).unwrap();
         assert!(schedule.contains("local 3 flush # stage 1"), "{schedule}");
@@ -135,4 +137,29 @@ fn a_file_that_does_not_fit_is_refused_with_its_position() {
         let line = "fuzz two-phase-commit --spec Flawed.tla --spec-config abort-in-doubt.cfg --follow found";
         folder.expect_err(&format!("{line} {flags}"), 65, message);
     }
+}
+
+#[test]
+fn quint_s_names_fit_a_compiled_and_a_written_specification() {
+    let folder = Folder::new("follow-quint");
+    folder.write("Map.cfg", "INIT Init NEXT Next");
+    let trace = r#"{"states": [{"a::count": 0}, {"mbt::actionTaken": "a::grow", "a::count": 1}]}"#;
+    let line = "fuzz two-phase-commit --spec Map.tla --spec-only --follow found --seed 1 --workers 0 \
+        --executions 2 --steps-max 8";
+    for (count, grow) in [("a_count", "a_grow"), ("count", "grow")] {
+        let module = format!(
+            "---- MODULE Map ----\nEXTENDS Naturals, Misrule\nVARIABLE {count}\nInit == {count} = 0\n\
+             {grow} == {count}' = {count} + 1\nNext == {grow}\nStep(s) == Next\n===="
+        );
+        folder.write("Map.tla", module);
+        folder.write("found", trace);
+        for view in [count, "action"] {
+            let told = json(&folder.expect(&format!("{line} --view {view} --json"), 2));
+            assert!(has_matched_all(&told), "{told:#}");
+        }
+    }
+    folder.write("found", trace.replace("0}", "0, \"b::count\": 0}"));
+    folder.expect_err(line, 65, "found:1:13: the variable `count` may be `a::count` or `b::count`");
+    folder.write("found", trace.replace("1}", "null}"));
+    folder.expect_err(line, 65, "found:1:74: ITF has no `null`");
 }

@@ -124,20 +124,20 @@ fn code_that_does_not_is_inconclusive_at_the_first_action_that_it_lacks() {
 }
 
 #[test]
-fn the_last_state_without_a_failure_passes_only_if_nothing_was_violated_or_skipped() {
+fn the_last_state_without_a_failure_is_inconclusive() {
     let sandbox = Sandbox::new();
     let violated = "always below-eight violated\n";
     let start = "0 (initial state)\n n1.count = 0\n n2.count = 0\n1 Hear(1)\n n2.count = 1\n";
     // The second node hears only odd counts.
     let skips = "2 Hear(2)\n n2.count = 2\n3 Hear(3)\n n2.count = 3\n";
-    for (text, code, words) in [
-        (start.to_owned(), 0, "1 stage matched"),
-        (format!("{violated}{start}"), 2, "no violation of below-eight was seen"),
-        (format!("{start}{skips}"), 2, "skipped    stage 2: Hear(2)"),
+    for (text, words) in [
+        (start.to_owned(), "no violation was seen"),
+        (format!("{violated}{start}"), "no violation of below-eight was seen"),
+        (format!("{start}{skips}"), "skipped    stage 2: Hear(2)"),
     ] {
         sandbox.write("found.txt", &format!("{text}model=toy states=7 verdict=fail\n"));
         let ran = follow(&sandbox, "found.txt --set bound=1 --view n2.count");
-        assert!(ran.code == code && (ran.out.clone() + &ran.err).contains(words), "{text}: {ran:?}");
+        assert!(ran.code == 2 && (ran.out.clone() + &ran.err).contains(words), "{text}: {ran:?}");
     }
 }
 

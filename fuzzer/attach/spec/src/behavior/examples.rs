@@ -34,6 +34,11 @@ impl<'a> Examples<'a> {
         Self(self.0.iter().filter_map(|value| value.as_set()).flatten().collect())
     }
 
+    /// The examples of an element of a set, or of a function's value for any key.
+    pub(super) fn items(&self) -> Self {
+        Self(self.elements().0.into_iter().chain(self.pairs().map(|(_, value)| value)).collect())
+    }
+
     /// The examples of a function's value for `key`; without any, those for all other keys.
     pub(super) fn at(&self, key: &Value) -> Self {
         let is_known = self.has_key(key);
@@ -49,6 +54,11 @@ impl<'a> Examples<'a> {
     pub(super) fn keys(&self) -> Option<Vec<Value>> {
         let first = keys(self.0.first()?)?;
         self.0.iter().all(|other| keys(other).as_ref() == Some(&first)).then_some(first)
+    }
+
+    /// The keys of all functions here.
+    pub(super) fn all_keys(&self) -> Vec<Value> {
+        self.pairs().map(|(key, _)| key).collect()
     }
 
     fn pairs(&self) -> impl Iterator<Item = (Value, &'a Value)> {

@@ -4,7 +4,7 @@ use super::examples::{self, Examples};
 use super::rename::Renaming;
 use super::term::{Malformed, Term};
 use super::values::Converter;
-use super::{json, printed};
+use super::{json, printed, variants};
 use misrule_tla::{Spec, State, Value};
 
 /// How a file writes values.
@@ -37,7 +37,7 @@ pub enum Unfit {
     Value {
         /// The state's index.
         state: usize,
-        /// The variable's name.
+        /// The variable's name in the file.
         variable: String,
         /// The offset in the value's text.
         at: usize,
@@ -55,28 +55,63 @@ pub(super) struct Column {
 
 /// A file's states beside the specification's initial ones.
 pub(super) struct File<'a> {
-    pub spec: &'a Spec,
-    pub written: &'a [Written<'a>],
-    pub notation: Notation,
+    spec: &'a Spec,
+    written: &'a [Written<'a>],
+    notation: Notation,
     pub initial: Vec<State>,
+    /// For each variable, values that it takes. Empty unless the text of a value leaves its form open.
+    samples: Vec<Vec<Value>>,
 }
 
-impl File<'_> {
-    fn text(&self, state: usize, variable: usize) -> Option<&str> {
-        let wanted = &self.spec.variables()[variable];
-        self.written.get(state)?.iter().find(|(name, _)| name == wanted).map(|(_, text)| *text)
+/// What TLA+ may call Quint's `main::raft::role`: `main_raft_role` if Quint has compiled the specification,
+/// and `role` if a person has written it.
+pub fn spellings(name: &str) -> [String; 2] {
+    [name.replace("::", "_"), name.rsplit("::").next().unwrap_or(name).to_owned()]
+}
+
+impl<'a> File<'a> {
+    pub(super) fn new(
+        spec: &'a Spec,
+        written: &'a [Written<'a>],
+        notation: Notation,
+        initial: Vec<State>,
+    ) -> Self {
+        let needs_samples = notation == Notation::TlcJson || spec.mentions("Variant");
+        let samples = if needs_samples { examples::sample(spec, &initial) } else { Vec::new() };
+        Self { spec, written, notation, initial, samples }
     }
 
-    fn term(&self, text: &str) -> Result<Term, Malformed> {
-        match self.notation {
+    /// The names and texts in a state that could be those of the variable.
+    fn candidates(&self, state: usize, variable: usize) -> Vec<(&'a str, &'a str)> {
+        let wanted = &self.spec.variables()[variable];
+        let all = || self.written.get(state).into_iter().flatten().copied();
+        let exact = all().find(|(name, _)| spellings(name)[0] == *wanted);
+        exact.map_or_else(|| all().filter(|(name, _)| spellings(name)[1] == *wanted).collect(), |it| vec![it])
+    }
+
+    fn text(&self, state: usize, variable: usize) -> Option<&str> {
+        if let [(_, text)] = self.candidates(state, variable)[..] { Some(text) } else { None }
+    }
+
+    fn term(&self, text: &str, variable: usize) -> Result<Term, Malformed> {
+        let mut term = match self.notation {
             Notation::Tla => printed::parse(text),
             Notation::TlcJson => json::parse_flattened(text),
             Notation::Itf => json::parse_itf(text, &|string| self.spec.mentions(string)),
+        }?;
+        if self.spec.mentions("Variant") {
+            variants::fit(&mut term, &self.samples(variable), self.spec);
         }
+        Ok(term)
     }
 
     fn unfit(&self, state: usize, variable: usize, at: usize, message: String) -> Unfit {
-        Unfit::Value { state, variable: self.spec.variables()[variable].clone(), at, message }
+        let variable = self.candidates(state, variable).first().map_or("", |(name, _)| *name).to_owned();
+        Unfit::Value { state, variable, at, message }
+    }
+
+    fn samples(&self, variable: usize) -> Examples<'_> {
+        Examples::new(self.samples.get(variable).into_iter().flatten())
     }
 
     fn initial(&self, variable: usize) -> Examples<'_> {
@@ -89,7 +124,7 @@ impl File<'_> {
         for state in 0..self.written.len() {
             let text = self.text(state, variable).ok_or_else(|| self.lacks(state, variable))?;
             let changed = Some(text).filter(|text| before.replace(*text) != Some(*text));
-            let term = changed.map(|text| self.term(text)).transpose();
+            let term = changed.map(|text| self.term(text, variable)).transpose();
             terms.push(term.map_err(|Malformed { at, message }| self.unfit(state, variable, at, message))?);
         }
         Ok(Column { variable, terms })
@@ -99,7 +134,9 @@ impl File<'_> {
         let name = &self.spec.variables()[variable];
         let shared = (0..self.spec.variables().len()).filter(|other| self.text(state, *other).is_some());
         let shared: Vec<&str> = shared.map(|other| self.spec.variables()[other].as_str()).collect();
-        let message = if shared.is_empty() {
+        let message = if let [(one, _), (other, _), ..] = self.candidates(state, variable)[..] {
+            format!("the variable `{name}` may be `{one}` or `{other}`")
+        } else if shared.is_empty() {
             format!("this state has none of the specification's variables, such as `{name}`")
         } else {
             format!("this state lacks the variable `{name}`; --view can pick among {}", shared.join(", "))
@@ -109,7 +146,8 @@ impl File<'_> {
 
     pub(super) fn renaming(&self, columns: &[Column]) -> Renaming<'_> {
         // A variable that is not compared may still be the one that lists the nodes.
-        let first = |variable| Some((self.term(self.text(0, variable)?).ok()?, self.initial(variable)));
+        let first =
+            |variable| Some((self.term(self.text(0, variable)?, variable).ok()?, self.initial(variable)));
         let firsts: Vec<_> = (0..self.spec.variables().len()).filter_map(first).collect();
         let mut renaming = Renaming::new(self.spec);
         for (term, initial) in &firsts {
@@ -125,16 +163,13 @@ impl File<'_> {
     /// The file's states. A variable that no view reads keeps an initial value.
     pub(super) fn states(&self, columns: &[Column], renaming: &Renaming<'_>) -> Result<Vec<State>, Unfit> {
         columns.iter().try_for_each(|column| self.check_size(column))?;
-        let samples =
-            (self.notation == Notation::TlcJson).then(|| examples::sample(self.spec, &self.initial));
         let mut converter = Converter::new(self.spec, renaming);
         let mut values = self.initial[0].to_vec();
         let mut states = Vec::new();
         for state in 0..self.written.len() {
             for Column { variable, terms } in columns {
                 let Some(term) = &terms[state] else { continue };
-                let examples = Examples::new(samples.iter().flat_map(|samples| &samples[*variable]));
-                let value = converter.value(term, &examples);
+                let value = converter.value(term, &self.samples(*variable));
                 values[*variable] = value.map_err(|message| self.unfit(state, *variable, 0, message))?;
                 if state == 0 {
                     self.check_keys(*variable, examples::keys(&values[*variable]))?;
@@ -143,6 +178,16 @@ impl File<'_> {
             states.push(values.as_slice().into());
         }
         Ok(states)
+    }
+
+    /// Says how the first of [`states`](Self::states) differs from the initial ones.
+    pub(super) fn other_start(&self, first: &State) -> String {
+        let is_other = |at: &usize| self.initial.iter().all(|state| state[*at] != first[*at]);
+        let how = (0..first.len()).find(is_other).map_or_default(|at| {
+            let [found, own] = [first, &self.initial[0]].map(|state| state[at].brief(80));
+            format!(": `{}` is {found}, and not {own}", self.spec.variables()[at])
+        });
+        format!("the first state is no initial state of the specification{how}")
     }
 
     /// The usual misfit is another number of nodes. It comes first, since their names are then unknown too.

@@ -2,7 +2,7 @@
 
 use super::printed;
 use super::term::{DEPTH_MAX, Kind, Malformed, Term};
-use serde_json::{Map, Number, Value as Json};
+use serde_json::{Map, Number, Value as Json, json};
 
 /// The text is known to be JSON, so only its depth or a huge number can fail.
 fn json(text: &str) -> Result<Json, Malformed> {
@@ -50,6 +50,14 @@ pub(super) fn parse_itf(text: &str, is_known: &dyn Fn(&str) -> bool) -> Result<T
     Itf { is_known }.term(&json(text)?, 0)
 }
 
+/// The value of `UNIT` in the module `Variants`.
+const UNIT: &str = "U_OF_UNIT";
+
+/// Whether this is the content of a variant that has none, as `quint run` or `quint verify` writes it.
+fn is_unit(value: &Json) -> bool {
+    *value == json!({ "#tup": [] }) || *value == json!({ "tag": "UNIT" })
+}
+
 struct Itf<'a> {
     is_known: &'a dyn Fn(&str) -> bool,
 }
@@ -63,6 +71,7 @@ impl Itf<'_> {
             Json::Number(number) => integer(number),
             Json::String(text) => Ok(self.name(text)),
             Json::Array(items) => self.terms(items, depth).map(Term::Sequence),
+            Json::Object(_) if is_unit(value) => Ok(self.unit()),
             Json::Object(fields) => self.object(fields, depth),
         }
     }
@@ -71,10 +80,21 @@ impl Itf<'_> {
         items.iter().map(|item| self.term(item, depth + 1)).collect()
     }
 
+    /// Quint compiles the unit value to `[tag |-> "UNIT"]`, and people write `UNIT` or `<<>>`.
+    fn unit(&self) -> Term {
+        let string = |text: &str| Term::Name(Kind::String, text.to_owned());
+        match ["UNIT", "tag", UNIT].map(self.is_known) {
+            [true, true, _] => Term::Function(vec![(string("tag"), string("UNIT"))]),
+            [true, ..] | [.., true] => string(UNIT),
+            _ => Term::Sequence(Vec::new()),
+        }
+    }
+
     /// Apalache writes the model value `n1` as `n1_OF_NODE`, or as `ModelValue_n1` if a configuration has it.
     fn name(&self, text: &str) -> Term {
         let typed = || text.rsplit_once("_OF_").map(|(name, _)| name);
         match text.strip_prefix("ModelValue_").or_else(typed) {
+            _ if text == UNIT => Term::Name(Kind::String, text.to_owned()),
             Some(name) if !(self.is_known)(text) => Term::Name(Kind::ModelValue, name.to_owned()),
             _ => Term::Name(Kind::Either, text.to_owned()),
         }

@@ -18,9 +18,10 @@ mod term;
 #[cfg(test)]
 mod tests;
 mod values;
+mod variants;
 
 pub(crate) use divider::{Compared, Divider};
-pub use file::{Notation, Unfit, Written};
+pub use file::{Notation, Unfit, Written, spellings};
 pub use layout::Layout;
 
 use file::File;
@@ -47,6 +48,8 @@ pub struct Fitted {
     pub views: Vec<String>,
     /// The names that stand for something else in the specification, each with that value.
     pub renamed: Vec<(String, String)>,
+    /// A sentence, if the views of the first state are those of no initial state.
+    pub other_start: Option<String>,
 }
 
 /// Fits the states to the specification. `views` are its variables and operators that are compared. By
@@ -69,19 +72,23 @@ pub fn fit(
         let message = "the specification has too many initial states to follow".to_owned();
         return Err(Unfit::State { state: 0, message });
     }
-    let file = File { spec, written, notation, initial };
+    let file = File::new(spec, written, notation, initial);
     let columns = projection.variables().into_iter().map(|variable| file.column(variable));
     let columns = columns.collect::<Result<Vec<_>, _>>()?;
     let renaming = file.renaming(&columns);
+    let read = file.states(&columns, &renaming)?;
     let mut projected = Vec::new();
-    for (state, values) in file.states(&columns, &renaming)?.iter().enumerate() {
+    for (state, values) in read.iter().enumerate() {
         let problem =
             |error| Unfit::State { state, message: format!("a view has no value in this state: {error}") };
         projected.push(projection.values(values).map_err(problem)?);
     }
+    let is_first = |state: &State| projection.values(state).ok().as_ref() == projected.first();
+    let other_start =
+        read.first().filter(|_| !file.initial.iter().any(is_first)).map(|first| file.other_start(first));
     let layout = Layout::new(names, &projected);
     let states = projected.iter().map(|values| layout.parts(values)).collect();
-    Ok(Fitted { layout, states, views, renamed: renaming.listed() })
+    Ok(Fitted { layout, states, views, renamed: renaming.listed(), other_start })
 }
 
 fn default_views(spec: &Spec, follower: &Follower) -> Vec<String> {

@@ -184,3 +184,60 @@ fn what_does_not_fit_is_refused_unless_no_view_reads_it() {
     assert!(message(["<<0, 0>>", "1..9000000000", "<<>>"]).contains("too large"));
     assert!(fitted(Notation::Tla, &["vote"], &[["<<0, 0>>", "SUBSET Nat", "<<u"]]).is_ok());
 }
+
+#[test]
+fn a_first_state_in_which_the_specification_cannot_start_is_pointed_out() {
+    assert_eq!(fitted(Notation::Tla, &[], &OWN).unwrap().other_start, None);
+    let note = fitted(Notation::Tla, &[], &OWN[1..]).unwrap().other_start.unwrap();
+    assert!(note.ends_with("`vote` is <<2, 0>>, and not <<0, 0>>"), "{note}");
+    assert_eq!(fitted(Notation::Tla, &["wire"], &[["<<2, 0>>", "{}", "<<>>"]]).unwrap().other_start, None);
+}
+
+/// Fits two states of a specification with variants: as a variable, as a key, and in a set.
+fn enums(variant: &str, unit: &str, notation: Notation, states: &[[(&str, String); 2]; 2]) -> Fitted {
+    let module = format!(
+        "---- MODULE Enums ----\n{variant}\nVARIABLES main_raft_role, seen
+Idle == Variant(\"Idle\", {unit})
+Init == main_raft_role = Idle /\\ seen = [role \\in {{Idle}} |-> {{}}]
+Next == main_raft_role' = Variant(\"Leads\", [term |-> 1])
+    /\\ seen' = [role \\in {{Idle}} |-> {{main_raft_role'}}]\n===="
+    );
+    let config = ("Enums.cfg", &b"INIT Init NEXT Next"[..]);
+    let sources = Sources::gather(("Enums.tla", module.as_bytes()), config, |_| Ok(None)).unwrap();
+    let written = states.iter().map(|state| state.iter().map(|(name, text)| (*name, &**text)).collect());
+    fit(&Rc::new(Spec::load(&sources).unwrap()), &written.collect::<Vec<_>>(), notation, &[]).unwrap()
+}
+
+#[test]
+fn quint_s_names_and_variants_fit_each_way_to_write_them() {
+    let itf = |unit: &str| {
+        let idle = format!(r#"{{"tag": "Idle", "value": {unit}}}"#);
+        let leads = r#"{"tag": "Leads", "value": {"term": 1}}"#;
+        [(&*idle, ""), (leads, leads)].map(|(role, seen)| {
+            let seen = format!(r##"{{"#map": [[{idle}, {{"#set": [{seen}]}}]]}}"##);
+            [("main::raft::role", role.to_owned()), ("main::seen", seen)]
+        })
+    };
+    let tlc = |unit: &str| {
+        let idle = format!("[Idle |-> {unit}]");
+        let leads = "[Leads |-> [term |-> 1]]";
+        [(&*idle, ""), (leads, leads)].map(|(role, seen)| {
+            [("main_raft_role", role.to_owned()), ("seen", format!("({idle} :> {{{seen}}})"))]
+        })
+    };
+    let record = r#"[tag |-> "UNIT"]"#;
+    let string = r#""U_OF_UNIT""#;
+    let of_apalache = "UNIT == \"U_OF_UNIT\"\nVariant(name, content) == [key \\in {name} |-> content]";
+    for variant in ["EXTENDS Variants", of_apalache] {
+        for (unit, printed) in [(record, record), ("UNIT", string), (string, string)] {
+            let own = enums(variant, unit, Notation::Tla, &tlc(printed));
+            assert_eq!(own.other_start, None, "{variant} {unit}");
+            let of_apalache = if unit == record { r#"{"tag": "UNIT"}"# } else { string };
+            for written in [r##"{"#tup": []}"##, of_apalache] {
+                assert_eq!(enums(variant, unit, Notation::Itf, &itf(written)), own, "{variant} {unit}");
+            }
+        }
+    }
+    let tuple = enums("EXTENDS Variants", "<<>>", Notation::Itf, &itf(r#"{"tag": "UNIT"}"#));
+    assert_eq!(tuple.other_start, None);
+}

@@ -118,22 +118,23 @@ fn model_fields(asked: &Options, target: &Target, setup: &Setup) -> Result<Vec<S
     Ok(fields)
 }
 
-/// Why a campaign without a failure is no pass, although it has come to the counterexample's last state.
+/// Why a campaign without a failure is no pass, although it has come to the counterexample's last state. Each
+/// file counts as a counterexample, since TLC's JSON and ITF cannot name a property.
 pub(crate) fn unreproduced(reading: &Reading, scenario: &Scenario, staged: &Staged) -> Option<String> {
-    let has_skipped = scenario.skipped_at(staged.height).is_some();
-    match &reading.property {
-        _ if staged.completed == 0 => None,
-        _ if has_skipped => Some(
-            "the code has come to the counterexample's last state only by skipping one, and nothing failed"
-                .to_owned(),
-        ),
-        Some(property) => Some(format!(
-            "the code has gone through the counterexample's states, but no violation of {property} was seen. \
-             Either --view hides the difference, or the campaign does not check that property: it checks no \
-             deadlock and no liveness of a specification"
-        )),
-        None => None,
+    if staged.completed == 0 {
+        return None;
     }
+    if scenario.skipped_at(staged.height).is_some() {
+        let text =
+            "the code has come to the counterexample's last state only by skipping one, and nothing failed";
+        return Some(text.to_owned());
+    }
+    let of = reading.property.as_ref().map_or_default(|name| format!(" of {name}"));
+    Some(format!(
+        "the code has gone through the counterexample's states, but no violation{of} was seen. Either \
+         --view hides the difference, or the campaign does not check the violated property: it checks no \
+         deadlock and no liveness of a specification"
+    ))
 }
 
 /// The lines that tell before a campaign what it follows.

@@ -86,5 +86,6 @@ pub(super) fn divide(
         fields: Some(fields),
         views: distinct(picked.into_iter().map(word)).into_iter().map(str::to_owned).collect(),
         renamed: Vec::new(),
+        other_start: None,
     })
 }

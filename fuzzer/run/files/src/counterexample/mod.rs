@@ -64,7 +64,7 @@ pub struct Reading {
     pub views: Vec<String>,
     /// The names that stand for something else in the specification, each with that value.
     pub renamed: Vec<(String, String)>,
-    /// Sentences about what is left out.
+    /// Sentences about what is left out, or does not fit.
     pub notes: Vec<String>,
 }
 
@@ -80,6 +80,13 @@ impl Counterexample {
             }
             (Some(Language::Rust), _) => None,
             (_, spec) => spec,
+        };
+        #[cfg(feature = "tla")]
+        let behavior = match spec {
+            Some(spec) if behavior.notation == formats::Notation::Itf => {
+                variables::with_own_actions(behavior, spec)?
+            }
+            _ => behavior,
         };
         let mut reading = Reading {
             property: behavior.property.clone(),
@@ -105,6 +112,7 @@ impl Counterexample {
         };
         reading.views = parts.views;
         reading.renamed = parts.renamed;
+        reading.notes.extend(parts.other_start);
         if parts.digests.windows(2).all(|pair| pair[0] == pair[1]) {
             let message =
                 format!("no step changes {}; pick something else with --view", reading.views.join(", "));

@@ -14,4 +14,6 @@ pub(super) struct Parts {
     pub views: Vec<String>,
     /// The names that stand for something else in the specification, each with that value.
     pub renamed: Vec<(String, String)>,
+    /// Why the first state is none in which the model starts.
+    pub other_start: Option<String>,
 }

@@ -8,6 +8,20 @@ use misrule_host::exit::Error;
 use misrule_spec::behavior::{self, Fitted, Unfit, Written};
 use std::rc::Rc;
 
+fn load(spec: &Spec) -> Result<misrule_tla::Spec, Error> {
+    misrule_tla::Spec::load(spec.sources()).map_err(|error| spec.error(&error))
+}
+
+/// Gives each action of Quint the name that it has in the specification.
+pub(super) fn with_own_actions(mut read: Behavior, spec: &Spec) -> Result<Behavior, Error> {
+    let loaded = load(spec)?;
+    for state in &mut read.states {
+        let [compiled, plain] = behavior::spellings(&state.action);
+        state.action = if loaded.mentions(&compiled) { compiled } else { plain };
+    }
+    Ok(read)
+}
+
 /// The parts, and a copy of the specification that reports the same parts of its own states.
 pub(super) fn divide(
     file: &Counterexample,
@@ -16,7 +30,7 @@ pub(super) fn divide(
     nodes: usize,
     views: &[String],
 ) -> Result<(Parts, Spec), Error> {
-    let loaded = misrule_tla::Spec::load(spec.sources()).map_err(|error| spec.error(&error))?;
+    let loaded = load(spec)?;
     let states =
         read.states.iter().map(|state| state.fields.iter().map(|it| (&*it.name, &*it.value)).collect());
     let written: Vec<Written<'_>> = states.collect();
@@ -35,7 +49,8 @@ pub(super) fn divide(
             file.error(&Problem::new(start + inside, message))
         }
     });
-    let Fitted { layout, states, views, renamed } = fitted?;
-    let parts = Parts { digests: states, nodes: layout.nodes(nodes), fields: None, views, renamed };
+    let Fitted { layout, states, views, renamed, other_start } = fitted?;
+    let parts =
+        Parts { digests: states, nodes: layout.nodes(nodes), fields: None, views, renamed, other_start };
     Ok((parts, spec.reporting(layout)))
 }

@@ -24,23 +24,16 @@ pub(super) fn read(trace: &Object<'_>) -> Result<Behavior, Problem> {
     Ok(behavior)
 }
 
-/// Quint puts the modules that a variable is imported through before its name.
-fn unqualified(name: &str) -> &str {
-    name.rsplit("::").next().unwrap_or(name)
-}
-
+/// Quint puts modules before the names of variables and actions, as in `main::raft::role`. Only the
+/// specification can tell whether it has them too, so they stay.
 fn state(values: &Object<'_>) -> Result<State, Problem> {
     let mut state = State { at: values.whole.at(), ..State::default() };
     if let Some(action) = values.get(ACTION_TAKEN) {
-        unqualified(&action.string()?).clone_into(&mut state.action);
+        state.action = action.string()?;
     }
     let variables =
         values.fields.iter().filter(|(name, _)| !name.starts_with('#') && !name.starts_with("mbt::"));
     for (name, value) in variables {
-        let name = unqualified(name);
-        if state.field(name).is_some() {
-            return Err(value.problem(format!("two modules have a variable `{name}`")));
-        }
         state.set(name, value.text, value.at())?;
     }
     Ok(state)

@@ -70,6 +70,20 @@ fn each_mode_of_tlc_gives_the_same_states() {
 }
 
 #[test]
+fn each_error_of_tlc_is_read_with_what_it_names() {
+    for (error, property) in [
+        ("Deadlock reached.", Some("no-deadlock")),
+        ("Action property Grows is violated.", Some("Grows")),
+        ("Temporal property Ends was violated.", Some("Ends")),
+        ("Temporal properties Ends and Serves were violated.", Some("Ends and Serves")),
+        ("Temporal properties were violated.", None),
+    ] {
+        let text = INVARIANT.replace("Invariant SomeoneWaits is violated.", error);
+        assert_eq!(read(&text).unwrap().property.as_deref(), property);
+    }
+}
+
+#[test]
 fn tlc_s_json_has_the_actions_of_its_text() {
     let graph = read(GRAPH).unwrap();
     assert_eq!(actions(&graph), actions(&read(INVARIANT).unwrap()));
@@ -127,7 +141,7 @@ fn earlier_releases_printed_only_actions() {
 fn itf_names_actions_in_a_variable() {
     let behavior = read(ITF).unwrap();
     assert_eq!((actions(&behavior), behavior.notes.len()), (vec!["grow"], 1));
-    assert_eq!(values(&behavior)[1], r##"x={"#bigint":"1"};"##);
+    assert_eq!(values(&behavior)[1], r##"m::x={"#bigint":"1"};"##);
 }
 
 #[test]

@@ -39,13 +39,17 @@ fn action(text: &str) -> &str {
     if action == "Action" { "" } else { action.trim_end_matches('>') }
 }
 
-/// The property of a line such as `Error: Invariant OneLeader is violated.`
+/// The property of a line such as `Error: Invariant OneLeader is violated.` A deadlock gets the name that
+/// `model check` has for it. Older releases of TLC name no temporal property.
 fn violated(line: &str) -> Option<&str> {
     let line = line.strip_prefix("Error: ").unwrap_or(line);
-    let kinds = ["Invariant ", "Action property ", "Temporal property ", "Property "];
+    if line == "Deadlock reached." {
+        return Some("no-deadlock");
+    }
+    let kinds = ["Invariant ", "Action property ", "Temporal property ", "Temporal properties ", "Property "];
     let rest = kinds.iter().find_map(|kind| line.strip_prefix(kind))?;
-    let (name, _) = rest.split_once(" is violated").or_else(|| rest.split_once(" was violated"))?;
-    Some(name)
+    let ends = [" is violated", " was violated", " were violated"];
+    ends.iter().find_map(|end| rest.split_once(end)).map(|(name, _)| name)
 }
 
 /// The name of `/\ name = value`, and the start of the value. A specification's only variable has no `/\`.
