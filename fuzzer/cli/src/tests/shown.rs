@@ -2,7 +2,7 @@
 
 use super::Sandbox;
 use misrule_models::{NodeId, NodeSet, fields};
-use misrule_world::{BootError, Context, Input, System, Target, Vocabulary, system};
+use misrule_world::{Actor, BootError, Context, Input, System, Target, Vocabulary, cluster, system};
 
 /// Each node joins all others. The message kinds are open.
 struct Swarm(Vocabulary);
@@ -102,4 +102,34 @@ fn properties_are_listed_under_their_workloads() {
     let json = Sandbox::new().run_with(&targets, "list swarm --json").json();
     assert_eq!(json["targets"][0]["properties"][1], "adds-up");
     assert_eq!(json["targets"][0]["workload_properties"]["sum"][0], "adds-up");
+}
+
+#[test]
+fn messages_that_one_step_sends_to_one_node_are_numbered() {
+    #[derive(Clone, Debug)]
+    struct Burst;
+
+    misrule_world::names! {
+        enum Message { Push }
+    }
+
+    impl Actor for Burst {
+        type Message = Message;
+        type Timer = ();
+
+        fn start(cx: &mut Context<Message>) -> Self {
+            let other = 1 - cx.me();
+            (0..3).for_each(|_| cx.send(other, Message::Push));
+            Self
+        }
+
+        fn receive(&mut self, _: NodeId, _: Message, _: &mut Context<Message>) {}
+    }
+
+    let schedule = "misrule schedule 7\ntarget burst 0.0.0\ncontract reorder\nseed 0\n\n\
+                    deliver 1->2 Push 3\ndeliver 2->1 Push 2\ndeliver 1->2 Push 1\n";
+    let target = cluster::<Burst>("burst", 2).target();
+    let ran = Sandbox::with("x.schedule", schedule).run_with(&[target], "show x.schedule");
+    let names: Vec<_> = ran.out.split_whitespace().filter(|word| word.starts_with("Push@")).collect();
+    assert_eq!(names, ["Push@0.3", "Push@0", "Push@0.1"], "{ran:?}");
 }

@@ -9,10 +9,31 @@ use misrule_report::{self as report, Field, Message, MessageOutcome, Step, words
 use misrule_world::inspect::{Event, EventKind, Events, Outcome};
 use misrule_world::text::choice_line;
 use misrule_world::{Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary};
+use std::collections::BTreeMap;
 
 /// The steps of a trace, the start first.
 pub fn steps(trace: &Trace, target: &Target, vocabulary: &Vocabulary) -> Vec<Step> {
-    trace.steps.iter().enumerate().map(|(number, step)| one(number, step, target, vocabulary)).collect()
+    let all = trace.steps.iter().enumerate();
+    let mut steps: Vec<Step> = all.map(|(number, step)| one(number, step, target, vocabulary)).collect();
+    number_namesakes(trace, &mut steps);
+    steps
+}
+
+/// Gives their places to messages that would have one name, so that a reader sees their order.
+fn number_namesakes(trace: &Trace, steps: &mut [Step]) {
+    let mut namesakes: BTreeMap<_, Vec<(usize, MessageId)>> = BTreeMap::new();
+    for (at, step) in steps.iter().enumerate() {
+        if let Some((sent, id)) = step.message().zip(trace.steps[at].choice.and_then(|it| it.message())) {
+            namesakes.entry((id.from, id.to, sent.name())).or_default().push((at, id));
+        }
+    }
+    let are_several = |group: &Vec<(usize, MessageId)>| group.iter().any(|(_, id)| *id != group[0].1);
+    for (at, id) in namesakes.into_values().filter(are_several).flatten() {
+        let Some(sent) = steps[at].typed.as_mut().and_then(report::Choice::message_mut) else { continue };
+        let batch = sent.step.and_then(|sender| trace.steps.get(sender)).map_or_default(|it| &it.sent[..]);
+        let mut alike = batch.iter().filter(|it| (it.from, it.to, it.kind) == (id.from, id.to, id.kind));
+        sent.place = alike.position(|it| *it == id).map(|place| place + 1);
+    }
 }
 
 /// One step.

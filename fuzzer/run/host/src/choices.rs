@@ -17,6 +17,7 @@ pub fn named(
         link: Link { from: id.from, to: id.to },
         kind: or_number(vocabulary.kind_name(id.kind), id.kind),
         step: sent_at.map(|step| step as usize),
+        place: None,
     };
     let among = |names: &[&str], at: u8| or_number(names.get(usize::from(at)).copied(), at);
     match choice {

@@ -42,6 +42,7 @@ fn deliver(from: u8, to: u8, kind: &str, sent_at: usize) -> Choice {
         link: Link { from: from - 1, to: to - 1 },
         kind: kind.to_owned(),
         step: Some(sent_at),
+        place: None,
     })
 }
 

@@ -101,12 +101,17 @@ pub struct Sent {
     pub kind: String,
     /// The step that sent it, if known.
     pub step: Option<usize>,
+    /// Its place among the messages of its kind that this step sent on the link, counted from 1. It is set
+    /// only if another message of the report would have the same name.
+    pub place: Option<usize>,
 }
 
 impl Sent {
-    /// What reports call it: `Vote@8`.
+    /// What reports call it: `Vote@8`, or `Vote@8.2` for the second of several.
     pub fn name(&self) -> String {
-        self.step.map_or_else(|| self.kind.clone(), |step| format!("{}@{step}", self.kind))
+        let step = self.step.map_or_default(|step| format!("@{step}"));
+        let place = self.place.map_or_default(|place| format!(".{place}"));
+        format!("{}{step}{place}", self.kind)
     }
 }
 
@@ -163,6 +168,14 @@ impl Choice {
         }
     }
 
+    /// The same, to change its name.
+    pub fn message_mut(&mut self) -> Option<&mut Sent> {
+        match self {
+            Self::Deliver(sent) | Self::Drop(sent) | Self::Duplicate(sent) => Some(sent),
+            _ => None,
+        }
+    }
+
     /// The link that it acts on, or that its message is on.
     pub(crate) fn link(&self) -> Option<Link> {
         match self.row().2 {
@@ -176,5 +189,5 @@ impl Choice {
 /// A message for tests: `sent(0, 1, "Vote", 8)`.
 #[cfg(test)]
 pub(crate) fn sent(from: u8, to: u8, kind: &str, step: usize) -> Sent {
-    Sent { link: Link { from, to }, kind: kind.to_owned(), step: Some(step) }
+    Sent { link: Link { from, to }, kind: kind.to_owned(), step: Some(step), place: None }
 }

@@ -9,7 +9,7 @@
 //! use misrule_report::{Choice, Failure, Field, Link, Sent, Step, Style, failure};
 //!
 //! let changes = vec![Field::new("n2.count", "4", "5")];
-//! let sent = Sent { link: Link { from: 0, to: 1 }, kind: "Count".into(), step: Some(0) };
+//! let sent = Sent { link: Link { from: 0, to: 1 }, kind: "Count".into(), step: Some(0), place: None };
 //! let typed = Some(Choice::Deliver(sent));
 //! let step = Step { number: 1, node: Some(1), typed, changes, ..Step::default() };
 //! let found = Failure {

@@ -207,8 +207,7 @@ impl Step {
             text.rsplit_once(" (").map(|(label, _)| label).filter(|label| !label.contains('"'))
         });
         if let Some(label) = label
-            && let Some(Choice::Deliver(sent) | Choice::Drop(sent) | Choice::Duplicate(sent)) =
-                &mut self.typed
+            && let Some(sent) = self.typed.as_mut().and_then(Choice::message_mut)
         {
             label.clone_into(&mut sent.kind);
             self.label = Some(label.to_owned());
@@ -245,7 +244,7 @@ impl Step {
     }
 
     /// The message that it delivers, drops or duplicates.
-    pub(crate) fn message(&self) -> Option<&Sent> {
+    pub fn message(&self) -> Option<&Sent> {
         self.typed.as_ref()?.message()
     }
 }

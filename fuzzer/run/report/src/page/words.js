@@ -49,13 +49,13 @@ const many = (count, word) => `${count.toLocaleString("en")} ${word}${count === 
 /** Text in which nodes have their color, `code` is code, and `Vote@12` leads to the step that sent it. */
 function rich(text) {
   return String(text)
-    .split(/(`[^`]*`|[\w./-]+@\d+\b|\bn\d+\b)/)
+    .split(/(`[^`]*`|[\w./-]+@\d+(?:\.\d+)?\b|\bn\d+\b)/)
     .map((part, at) => {
       if (at % 2 === 0) return part;
       if (part[0] === "`") return make("code", part.slice(1, -1));
       const [kind, sent] = part.split("@");
       return sent
-        ? make("span.message", make("b", kind), stepLink(Number(sent), `@${sent}`))
+        ? make("span.message", make("b", kind), stepLink(parseInt(sent), `@${sent}`))
         : nodeName(Number(part.slice(1)) + 1 - data.first);
     });
 }
