@@ -154,10 +154,33 @@ fn a_message_to_n0_names_the_receiver_and_the_setting() {
 }
 
 #[test]
-fn a_request_that_never_succeeds_fails_a_strict_campaign() {
-    let output = fuzz("passes-though-no-send-succeeds.py", "kafka --set nodes=1 --executions 3 --strict");
+fn a_request_that_never_succeeds_prevents_a_pass() {
+    let output = fuzz("passes-though-no-send-succeeds.py", "kafka --set nodes=1 --executions 3");
     assert_eq!(output.status.code(), Some(2));
     assert!(text(&output.stderr).contains("no `send` request ever succeeded"), "{}", text(&output.stderr));
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_way_to_check_nothing_passes() {
+    for (refused, flags, unmet) in [
+        ("", "", None),
+        ("read", "", Some("request:read")),
+        ("write", "", Some("request:write")),
+        ("cas", "", Some("request:cas")),
+        ("read write cas", "", Some("requests")),
+        ("", "--faults crash=80", Some("fault:crash")),
+        ("", "--faults drop=900", Some("fault:drop")),
+        ("", "--faults kill=200", Some("fault:kill")),
+        ("", "--until specification", Some("until:specification")),
+        ("", "--liveness never --until recovers-after-heal", Some("until:recovers-after-heal")),
+    ] {
+        let flags = format!("lin-kv --set nodes=1 --executions 6 --steps-max 30 {flags}");
+        let output = fuzz(&format!("refuses.py {refused}"), &flags);
+        let is_named = unmet.is_none_or(|name| text(&output.stderr).contains(&format!("--waive {name})")));
+        let code = if unmet.is_some() { 2 } else { 0 };
+        assert!(output.status.code() == Some(code) && is_named, "{refused} {flags}: {output:?}");
+    }
 }
 
 #[test]

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use std::fs;
 
 /// A project whose roles run shell scripts.
-fn project(roles: &Value, scripts: &[(&str, &str)]) -> Store {
+pub(super) fn project(roles: &Value, scripts: &[(&str, &str)]) -> Store {
     let mut store = Store::moody("").with("roles", roles);
     store.settings.retain(|name, _| !matches!(*name, "node" | "nodes" | "client" | "requests"));
     for (name, script) in scripts {
@@ -90,8 +90,6 @@ fn tests_that_ask_no_other_node_have_checked_nothing() {
         |tests| tested("exec sleep 9999", tests).fuzz("--executions 2 --steps-max 5 --faults none");
     let skipped = campaign("bash -c ': >/dev/tcp/worker/9'; true");
     assert!(skipped.status.code() == Some(2) && text(&skipped.stderr).contains("skipped"), "{skipped:?}");
-    let asking = campaign("bash -c 'echo hello >/dev/udp/worker/9'");
-    assert_eq!(asking.status.code(), Some(0), "{asking:?}");
     let mut alone = tested("", "true").with("nodes", &1);
     alone.settings.remove("roles");
     assert_eq!(alone.fuzz("--executions 2 --steps-max 5 --faults none").status.code(), Some(0));

@@ -14,6 +14,7 @@ mod faults;
 mod files;
 mod guards;
 mod machine;
+mod obligations;
 mod overtime;
 mod own_checkers;
 mod passes;

@@ -255,5 +255,5 @@ fn a_campaign_that_ends_in_an_overtime_says_so() {
     let hangs_late = r#"grep -qE '"time": *[2-9][0-9]{5}' && sleep 50
         echo '{"verdict":"pending","property":"ships"}'"#;
     let output = checked(0, hangs_late).with("patience", &20).fuzz("--steps-max 2 --faults none --time 7s");
-    assert!(text(&output.stderr).contains("seemed to fail"), "{output:?}");
+    assert!(output.status.code() == Some(2) && text(&output.stderr).contains("seemed to fail"), "{output:?}");
 }

@@ -118,7 +118,7 @@ fn a_client_follows_redirects_through_faults() {
 
 #[test]
 #[ignore = "slow"]
-fn a_pattern_that_sees_nothing_gets_a_warning() {
+fn a_pattern_that_sees_nothing_is_named() {
     let warnings = |habits| {
         let store = Store::moody(habits)
             .with("never", &json!({ "corrupt": "CORRUPT" }))

@@ -99,12 +99,17 @@ impl NodeStep<'_> {
             execution.counts.succeeded(operation, execution.has_had_fault);
             report_operator(name, true);
             // A test runner also exits with 0 if it has skipped all tests.
-            let is_apart = self.config.nodes.len() > 1 && !self.config.node(me).has_server();
-            let is_idle = prefix == Prefix::Suite && is_apart && !execution.suite.has_sent;
+            let has_talked = if self.config.node(me).has_server() {
+                execution.suite.has_been_accepted
+            } else {
+                execution.suite.has_sent || self.config.nodes.len() == 1
+            };
+            let is_idle = prefix == Prefix::Suite && !has_talked;
             if prefix.is_drawn() && !is_idle && self.config.checker.is_none() && execution.is_ready() {
                 execution.count_as_checked();
             }
             if prefix == Prefix::Suite {
+                self.count_listeners();
                 self.suite_ended(operation, None, is_after_faults);
             }
         } else if prefix == Prefix::Suite && !cannot_start {

@@ -62,7 +62,9 @@ impl NodeStep<'_> {
                 if is_app {
                     self.execution.count_if_calm(format_args!("the application on n{} exited", me + 1));
                 }
-                self.execution.record(me).last_exit = describe_exit(status) + &reason;
+                let exit = describe_exit(status) + &reason;
+                self.count_exit(&exit);
+                self.execution.record(me).last_exit = exit;
                 self.restart_after_exit(may_exit, &how);
             }
             Role::Server if !self.execution.is_ready() => {

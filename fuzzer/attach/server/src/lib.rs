@@ -9,6 +9,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(misrule_portable)))]
 
 mod antithesis;
+mod applications;
 mod blame;
 mod calls;
 mod capture;

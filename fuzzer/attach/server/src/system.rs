@@ -87,7 +87,7 @@ impl Servers {
 
 impl NodeStep<'_> {
     /// Calls a function on a node's kernel. `None` if the node is down.
-    fn with_kernel<R>(&self, node: NodeId, ask: impl FnOnce(&mut State) -> R) -> Option<R> {
+    pub(crate) fn with_kernel<R>(&self, node: NodeId, ask: impl FnOnce(&mut State) -> R) -> Option<R> {
         Some(self.execution.records[usize::from(node)].machine.upgrade()?.with(ask))
     }
 
@@ -140,6 +140,7 @@ impl NodeStep<'_> {
 
     fn transmit(&mut self, to: NodeId, mut packet: Packet) {
         self.record_sent(&packet);
+        self.count_activity(&packet);
         let me = self.node.me;
         let execution = &mut *self.execution;
         match &packet.body {
@@ -313,6 +314,7 @@ impl System for Servers {
                 execution.diagnostics.unmatched =
                     Unmatched::begin(&config.patterns, &mut execution.server_counts);
                 config.patterns.declare();
+                crate::applications::begin(config, &mut execution.server_counts);
                 execution.server_counts.to_check += u64::from(config.relies_on_own_checks());
                 for fault in config.faults_of_roles() {
                     *execution.server_counts.allowed.entry(fault).or_default() += 1;

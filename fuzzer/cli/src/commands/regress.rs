@@ -161,15 +161,6 @@ fn list(session: &mut Session<'_>, folder: PathBuf) -> Result<(Vec<PathBuf>, Vec
     }
     let files = schedules_below(session, &folders)?;
     let bugs = bugs_of(session, &files)?;
-    for bug in &bugs {
-        for missing in bug.schedule_paths().filter(|path| !session.at(path).exists()).collect::<Vec<_>>() {
-            session.warn(&format!(
-                "{} lists {}, which does not exist",
-                bug.path.display(),
-                missing.display()
-            ))?;
-        }
-    }
     Ok((files, bugs))
 }
 

@@ -130,8 +130,9 @@ fn the_corpus_makes_failures_known_and_is_replayed_first() {
     assert_eq!(sandbox.run(&format!("replay {path}")).code, 1);
 
     sandbox.write("corpus/toy/count.schedule", &text.replace("contract", "set safe=on\ncontract"));
-    let object = sandbox.run("fuzz toy --seed 1 --out fixed --json").json();
-    assert_eq!(object["failures"][0]["property"], "behaves-as-recorded");
+    let ran = sandbox.run("fuzz toy --set safe=on --seed 1 --executions 20 --out fixed");
+    ran.expect_err(3, "count.schedule records a failure, but passes now");
+    assert_eq!([ran.last("verdict"), ran.last("failures"), ran.last("executions")], ["changed", "0", "20"]);
 }
 
 #[test]

@@ -126,7 +126,8 @@ fn allow_known_excuses_only_known_failures() {
     std::fs::remove_file(sandbox.0.join("corpus/replicas/edits.bug.toml")).unwrap();
     for (flags, expected) in [
         ("--executions 100 --set bug=edits", (1, "fail", "1", "0")),
-        ("--executions 100 --set bug=edits --allow-known", (0, "pass", "1", "0")),
+        ("--executions 100 --set bug=edits --allow-known", (2, "unknown", "1", "0")),
+        ("--executions 100 --set bug=edits --allow-known --waive beyond-known", (0, "pass", "1", "0")),
         ("--executions 3000 --allow-known", (1, "fail", "2", "1")),
     ] {
         let ran = run(&format!("fuzz --strategy random --faults none --seed 2 {flags}"));

@@ -3,7 +3,7 @@
 use super::{Sandbox, like_a_server, toy};
 
 #[test]
-fn a_fault_that_cannot_happen_gets_a_warning() {
+fn a_fault_that_cannot_happen_prevents_a_pass() {
     for (is_server, flags, why) in [
         (false, "--contract wipe=1", Some("`wipe` cannot happen, because only servers have that fault")),
         (true, "--faults wipe=200", Some("`wipe` cannot happen, because the contract lacks `wipe=1`")),
@@ -24,6 +24,6 @@ fn a_fault_that_cannot_happen_gets_a_warning() {
         let line = format!("fuzz toy --set safe=on --seed 1 --executions 1 {flags}");
         let ran = Sandbox::new().run_with(&[target], &line);
         assert_eq!(ran.err.contains("cannot happen"), why.is_some(), "{flags}: {ran:?}");
-        assert!(why.is_none_or(|why| ran.err.contains(why)), "{flags}: {ran:?}");
+        assert!(why.is_none_or(|why| ran.code == 2 && ran.err.contains(why)), "{flags}: {ran:?}");
     }
 }

@@ -30,6 +30,7 @@ mod model;
 mod names;
 mod new;
 mod nights;
+mod obligations;
 mod reads;
 mod recovery;
 mod regress;

@@ -181,12 +181,12 @@ fn until_notices_names_that_never_stop_it() {
     let modelled = || toy().model(up_to(2), ALL);
     for (target, flags, code, text) in [
         (toy(), "count_buonded", 64, "did you mean `count-bounded`?"),
-        (toy(), "conformance --strict", 2, "no model follows"),
-        (toy(), "specification --strict", 2, "needs --spec"),
-        (toy(), "recovers-after-heal --strict", 2, "promises no progress"),
-        (toy(), "progress --set promises=on --liveness never --strict", 2, "turns that check off"),
-        (modelled(), "stays-small --conformance off --strict", 2, "turns the model off"),
-        (toy(), "model --until panic", 0, "--until model cannot stop"),
+        (toy(), "conformance", 2, "no model follows"),
+        (toy(), "specification", 2, "needs --spec"),
+        (toy(), "recovers-after-heal", 2, "promises no progress"),
+        (toy(), "progress --set promises=on --liveness never", 2, "turns that check off"),
+        (modelled(), "stays-small --conformance off", 2, "turns the model off"),
+        (toy(), "model --until panic", 2, "--until model cannot stop"),
         (toy(), "nothing", 64, "unknown property"),
         (toy().model(up_to(99), ALL), "nothing --strict", 2, "does not declare this name"),
         (modelled(), "too-hihg --conformance always", 1, "did you mean `too-high`?"),

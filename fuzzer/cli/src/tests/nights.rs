@@ -87,7 +87,7 @@ fn junit_has_a_failure_or_an_error_exactly_if_the_exit_code_is_not_0() {
         (&sandbox, &code, "--allow-known", 0, "failures=\"0\" errors=\"0\""),
         (&sandbox, &code, "", 1, "failures=\"1\" errors=\"0\""),
         (&sandbox, &both, "--allow-known", 1, "<failure type=\"new\""),
-        (&blocked, &shallow, "--allow-known --strict --steps-max 900 --faults none", 2, "tested beyond it"),
+        (&blocked, &shallow, "--allow-known --steps-max 900 --faults none", 2, "tested beyond it"),
     ] {
         let (ran, xml) = junit(sandbox, code, flags);
         assert!(ran.code == exit && xml.contains(counts), "{flags}: {xml} {ran:?}");

@@ -200,7 +200,7 @@ fn a_check_that_is_not_made_is_reported() {
     sandbox.ring("", 65, FUZZ, 64, "1 to 64 nodes, not 65");
     sandbox.recover(3);
     for line in [REPLAY, "regress x.schedule"] {
-        sandbox.ring("unsure", 3, line, 0, "the checker `order` could not decide");
+        sandbox.ring("unsure", 3, line, 2, "the checker `order` could not decide");
     }
 }
 

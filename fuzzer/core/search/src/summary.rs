@@ -15,7 +15,7 @@ use misrule_models::stable_hash;
 use misrule_world::function_coverage::FunctionCoverage;
 use misrule_world::{CallCounts, ChoiceKind, DiskEvents, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The statistics of a campaign, or of one task.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -58,6 +58,8 @@ pub struct Summary {
     pub first_inconclusive: Option<KeptExecution>,
     /// The counts for each value of the settings that vary.
     pub covered: Covered,
+    /// The entries of the regression corpus that pass, although they record a failure.
+    pub gone: BTreeSet<String>,
     /// The counts of seed replays.
     pub seeds: SeedCounts,
     /// Where the seeds behave otherwise than recorded.
@@ -127,6 +129,7 @@ impl Summary {
         self.steps_skipped += other.steps_skipped;
         self.steps_returning += other.steps_returning;
         self.exhausted |= other.exhausted;
+        self.gone.extend(other.gone.iter().cloned());
         self.seeds.add(other.seeds);
         self.diff.add(&other.diff);
         self.covered.add(&other.covered);

@@ -13,13 +13,14 @@
 //! | `supervisor` | the loop that hands out tasks, and takes their results |
 //! | `checkpoints` | the stored results from which a campaign resumes, on disk or at Redis |
 //! | [`workers`] | the processes that run the target |
-//! | [`summary`] | what a campaign has exercised, and its warnings |
+//! | `obligations` | counts what a campaign was to check |
+//! | [`summary`] | what a campaign has exercised, and advice |
 //! | [`steady`] | the execution without faults that `maelstrom test` begins with |
 //! | [`bugs`] | known bugs, and the base build |
 //! | [`corpus`] | regression and coverage corpora |
 //! | [`plan`] | the options, resolved for a target |
 //! | [`goals`] | goals, scenarios and counterexamples |
-//! | [`options`], `verdict` | the flags of `fuzz`, and its outcomes |
+//! | [`options`], `verdict` | the flags of `fuzz`; the verdict that follows from failures and obligations |
 //! | [`watch`] | what people see meanwhile: the status, pages, metrics and the log |
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
@@ -29,6 +30,7 @@ pub mod corpus;
 pub mod goals;
 mod in_test;
 pub mod minimizing;
+mod obligations;
 pub mod options;
 pub mod plan;
 mod run;
@@ -45,4 +47,4 @@ pub use in_test::{CampaignFailure, CampaignResult};
 pub use options::{Audience, CAMPAIGN, Limits, Named, Options, Start};
 pub use plan::Plan;
 pub use run::{Finished, pull, run, run_after_steady};
-pub use verdict::Verdict;
+pub use verdict::{Account, Obligation, Standing, Verdict};

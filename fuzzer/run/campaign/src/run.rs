@@ -6,15 +6,14 @@ use crate::checkpoints::{self, Store};
 use crate::corpus::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::corpus::{self, Corpus};
 use crate::goals::{self, Reach, Unreached, Witness};
+use crate::obligations::{Counted, Evidence, until};
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::steady::{SteadyExecution, SteadyOptions};
-use crate::summary::concerns::{self, Evidence};
 use crate::summary::followed::Followed;
-use crate::summary::inconclusive;
-use crate::summary::until;
+use crate::summary::{advice, inconclusive};
 use crate::supervisor::{Ended, Known, Supervisor, View};
-use crate::verdict::{Verdict, new_failures};
+use crate::verdict::{Account, Obligation, Standing, Verdict, new_failures};
 use crate::watch::{Pages, Server, write_report};
 use crate::workers::watchdog::Watchdog;
 use crate::workers::{CampaignConfig, Pool};
@@ -63,10 +62,10 @@ pub struct Finished<'a> {
     pub servers: Option<ServerCounts>,
     /// The additions to the coverage corpus.
     pub growth: Growth,
-    /// The verdict.
-    pub verdict: Verdict,
-    /// Warnings about gaps in the testing, and about failed writes.
-    pub problems: Vec<String>,
+    /// What it was to check, and what it did check.
+    pub account: Account,
+    /// Advice, and warnings about weak obligations and failed writes.
+    pub warnings: Vec<String>,
     /// The first failed write.
     pub error: Option<Error>,
     /// Wall time of this process's part.
@@ -82,6 +81,11 @@ pub struct Finished<'a> {
 }
 
 impl Finished<'_> {
+    /// The verdict.
+    pub fn verdict(&self) -> Verdict {
+        self.account.verdict()
+    }
+
     /// The number of failures that are not known.
     pub fn new_failures(&self) -> usize {
         new_failures(&self.outcome, &self.saved)
@@ -115,7 +119,7 @@ pub fn run<'a>(
     options: &Options,
 ) -> Result<Finished<'a>, Error> {
     let plan = plan(session, target, options)?;
-    run_plan(session, plan, None, Purpose::Search)
+    run_plan(session, plan, Before::default(), Purpose::Search)
 }
 
 /// Runs one [steady](crate::steady) execution, then the campaign.
@@ -142,7 +146,7 @@ pub fn run_after_steady<'a>(
     if steady.has_failed() {
         plan.search_time = plan.options.time.map(|time| time.min(SEARCH_AFTER_FAILURE));
     }
-    run_plan(session, plan, Some(steady), Purpose::Search)
+    run_plan(session, plan, Before { steady: Some(steady), ..Before::default() }, Purpose::Search)
 }
 
 /// Resolves the options. A machine that joins without the files of the specification or the counterexample
@@ -192,13 +196,20 @@ pub fn pull<'a>(
         ..theirs
     };
     let plan = Plan::resolve(session, session.target(&target)?, &options)?;
-    run_plan(session, plan, None, Purpose::Pull)
+    run_plan(session, plan, Before::default(), Purpose::Pull)
+}
+
+/// What has run before a campaign, and counts for its verdict.
+#[derive(Default)]
+pub(crate) struct Before {
+    pub(crate) steady: Option<SteadyExecution>,
+    pub(crate) obligations: Vec<Obligation>,
 }
 
 pub(crate) fn run_plan<'a>(
     session: &mut Session<'_>,
     mut plan: Plan<'a>,
-    steady: Option<SteadyExecution>,
+    Before { steady, obligations }: Before,
     purpose: Purpose,
 ) -> Result<Finished<'a>, Error> {
     let files = Corpus::read(session, &plan)?;
@@ -255,7 +266,7 @@ pub(crate) fn run_plan<'a>(
     let watchdog = watchdog(session, &plan, &folder);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
     warn_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
-    until::warnings(&plan, &[]).iter().try_for_each(|text| view.warn(text))?;
+    until::obligations(&plan, &[]).iter().try_for_each(|obligation| view.warn(&obligation.lack))?;
     if let Some((file, reading)) = plan.counterexample() {
         reading.notes.iter().try_for_each(|note| view.warn(&format!("{}: {note}", file.path())))?;
     }
@@ -263,6 +274,7 @@ pub(crate) fn run_plan<'a>(
     let supervisor = Supervisor::new(&plan, (campaign, known), &saver, store, corpus_writer, pool, view);
     let mut ended = supervisor.run(purpose)?;
     drop(watchdog);
+    ended.unmet.extend(obligations);
     check_evaluated(session, &plan, &folder, &mut ended)?;
     if let Some(steady) = &steady {
         ended.error =
@@ -310,7 +322,8 @@ fn check_evaluated(
     ended: &mut Ended,
 ) -> Result<(), Error> {
     let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) else { return Ok(()) };
-    let _ = plan.write_manifest(folder, Some(Verdict::Unknown.word_and_code().0));
+    let obligations = vec![Obligation::unmet("input", error.to_string())];
+    let _ = plan.write_manifest(folder, Some(&Account { obligations, ..Account::default() }));
     let _ = write_report(session, folder);
     Err(error)
 }
@@ -331,13 +344,6 @@ fn warn_of_corpora(
     if let skipped @ 1.. = files.of_other_programs {
         let schedules = counted(skipped as u64, "schedule");
         view.note(&format!("skips {schedules} of the corpus, recorded with other commands"))?;
-    }
-    if let outdated @ 1.. = files.outdated() {
-        let schedules = counted(outdated as u64, "schedule");
-        view.warn(&format!(
-            "skips {schedules} of the corpus, because this campaign's commands have changed; \
-             `regress --update` tests them and records the new ones"
-        ))?;
     }
     for entry in corpus {
         entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;
@@ -387,34 +393,38 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, .. } = ended;
-    let Tally { traffic, servers, service, .. } = outcome.summary.tally.clone();
-    let writes_files = service.has_file_write;
+    let Tally { traffic, servers, .. } = outcome.summary.tally.clone();
     let servers = plan.target.is_of_servers().then_some(servers);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
     let summary = &outcome.summary;
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
+    // A machine that searches has results of its own. `pull` has only those of the server.
+    let (unpulled, unshared) = if purpose == Purpose::Pull { (missing, None) } else { (None, missing) };
     let evidence = Evidence {
-        plan: &plan,
-        purpose,
+        counted: Counted {
+            plan: &plan,
+            summary,
+            followed: followed.as_ref(),
+            unreached: &unreached,
+            steady: steady.as_ref(),
+        },
         outcome: &outcome,
         saved: &saved,
-        steady: steady.as_ref(),
-        unreached: &unreached,
-        followed: followed.as_ref(),
-        traffic: &traffic,
-        servers: servers.as_ref(),
-        writes_files,
-        shares_programs_with_base: ended.shares_programs_with_base,
+        corpus,
         inconclusive_phases: inconclusive::conclude(&plan, &folder, summary, servers.as_ref()),
-        inconclusive_reasons: ended.inconclusive_reasons,
-        missing,
+        further: ended
+            .unmet
+            .into_iter()
+            .chain(unpulled.map(|why| Obligation::unmet("results", why)))
+            .collect(),
     };
-    let concerns = evidence.concerns();
-    let verdict = concerns::verdict(&concerns, plan.options.strict);
+    let account = evidence.account();
+    let mut warnings = warnings(&plan, summary, &account, purpose);
+    warnings.extend(unshared);
     let mut errors: Vec<Error> = error.into_iter().collect();
     errors.extend(write_counts(&folder, &outcome, &mut saved));
-    errors.extend(write_results(session, &plan, &folder, summary, verdict));
+    errors.extend(write_results(session, &plan, &folder, summary, &account));
     let mut pruned = 0;
     // Failures that could not be written here must stay in the earlier runs.
     if let Some(count) = plan.options.keep_runs.filter(|_| errors.is_empty()) {
@@ -425,10 +435,9 @@ fn conclude<'a>(
             Err(error) => errors.push(error),
         }
     }
-    let warnings = concerns.into_iter().filter_map(|concern| concern.warning);
-    let problems = warnings.chain(errors.iter().map(Error::to_string)).collect();
+    warnings.extend(errors.iter().map(Error::to_string));
     Finished {
-        bugs: standing(&corpus.bugs, &plan.search.bugs, &outcome.failures),
+        bugs: standing(&corpus.bugs, &plan.search.bugs, &outcome.failures, &outcome.summary.gone),
         plan,
         steady,
         folder,
@@ -440,8 +449,8 @@ fn conclude<'a>(
         traffic,
         servers,
         growth,
-        verdict,
-        problems,
+        account,
+        warnings,
         error: errors.into_iter().next(),
         seconds: moment.seconds,
         cpu_seconds: moment.cpu_seconds,
@@ -449,6 +458,22 @@ fn conclude<'a>(
         can_resume,
         pruned,
     }
+}
+
+/// All that the user should know at the end, except the unmet obligations.
+fn warnings(plan: &Plan<'_>, summary: &Summary, account: &Account, purpose: Purpose) -> Vec<String> {
+    let mut all: Vec<String> = account.with(Standing::Weak).map(|it| it.lack.clone()).collect();
+    all.extend(advice::on_search(plan, summary));
+    if !matches!(account.verdict(), Verdict::Fail | Verdict::Interrupted) {
+        all.extend(advice::on_pass(plan, summary, purpose));
+    }
+    all.extend(summary.gone.iter().map(|path| {
+        format!(
+            "{path} records a failure, but passes now; after a fix, run `regress --fixed` with its bug, or \
+                 `regress --update`"
+        )
+    }));
+    all
 }
 
 /// Adds to the record of each failure how often it was found in the end.
@@ -466,10 +491,10 @@ fn write_results(
     plan: &Plan<'_>,
     folder: &Folder,
     summary: &Summary,
-    verdict: Verdict,
+    account: &Account,
 ) -> Vec<Error> {
     let mut errors = Vec::new();
-    errors.extend(plan.write_manifest(folder, Some(verdict.word_and_code().0)).err());
+    errors.extend(plan.write_manifest(folder, Some(account)).err());
     let lenses = Record::of(plan.target.name, &plan.search.guidance, summary).text();
     errors.extend(lenses.and_then(|text| write(&folder.path.join(LENSES), &text)).err());
     errors.extend(misrule_files::functions::write(&folder.path, &summary.functions).err());

@@ -41,6 +41,11 @@ pub fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathB
     Ok(found)
 }
 
+/// The ordinary files in these directories, at any depth.
+pub(crate) fn all_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+    Ok(files_below(session, folders)?.1)
+}
+
 /// The files in these directories that begin like a schedule, but are not named like one.
 pub fn misnamed_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let begins_like_one = |path: &Path| {

@@ -11,7 +11,7 @@ use std::path::Path;
 pub const OK: u8 = 0;
 /// At least one failure: a checker failed, a model's property does not hold, or a history is not allowed.
 pub const FOUND: u8 = 1;
-/// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness phase
+/// Inconclusive: an obligation is not met, a model or history was too large to decide, a liveness phase
 /// was inconclusive, a run was too short to judge its lenses, or campaigns of an experiment were lost.
 pub const UNKNOWN: u8 = 2;
 /// A schedule has drifted or diverged, because the target has changed or is not deterministic; or its

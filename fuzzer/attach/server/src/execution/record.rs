@@ -67,6 +67,8 @@ pub(crate) struct NodeRecord {
     pub(crate) exits_after_faults: u32,
     /// A count of the packets that the node has sent, which decays over time.
     pub(crate) sent: u32,
+    /// Whether its application has sent data, or accepted a connection.
+    pub(crate) has_been_active: bool,
     /// The error of the node's last request.
     pub(crate) error: Option<String>,
     pub(crate) client_health: ClientHealth,

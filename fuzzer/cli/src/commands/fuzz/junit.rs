@@ -1,6 +1,7 @@
 //! The result of a campaign as JUnit XML: a test for the campaign, for each bug, and for each failure that no
 //! bug excuses.
 
+use super::summary::problems;
 use misrule_campaign::{Finished, Verdict};
 use misrule_files::failures::Record;
 use misrule_files::shown;
@@ -27,15 +28,16 @@ pub(super) fn junit(finished: &Finished<'_>, program: &str) -> String {
     let of_bug =
         |bug: &BugStatus| case(format!("bug {}", bug.name), of_bug(bug, allows_known, program, &status));
     cases.extend(finished.bugs.iter().map(of_bug));
-    let (word, _) = finished.verdict.word_and_code();
-    // What has decided the verdict comes last in the terminal, but a CI system shows only the start.
-    let problems: Vec<&str> = finished.problems.iter().rev().map(String::as_str).collect();
+    let (word, _) = finished.verdict().word_and_code();
+    let problems: Vec<&str> = problems(finished).collect();
     let problem = Problem { kind: word.to_owned(), message: problems.join("; "), next: status };
-    let end = match finished.verdict {
+    let end = match finished.verdict() {
         Verdict::Unknown | Verdict::Interrupted => End::Error(problem),
         _ if finished.error.is_some() => End::Error(problem),
-        Verdict::Fail if !cases.iter().any(|it| matches!(it.end, End::Failure(_))) => End::Failure(problem),
-        Verdict::Pass | Verdict::Fail => End::Passed,
+        Verdict::Fail | Verdict::Changed if !cases.iter().any(|it| matches!(it.end, End::Failure(_))) => {
+            End::Failure(problem)
+        }
+        Verdict::Pass | Verdict::Fail | Verdict::Changed => End::Passed,
     };
     cases.insert(0, Case { seconds: finished.seconds, ..case("campaign".to_owned(), end) });
     document(&cases, program)

@@ -11,15 +11,15 @@ use super::{SpecFlags, write_json};
 use crate::exit::Error;
 use crate::session::Session;
 use clap::Args;
-use misrule_campaign::{Audience, Finished, Named, Options, Start};
-use misrule_host::files::Report;
+use misrule_campaign::{Audience, Finished, Named, Obligation, Options, Standing, Start, Verdict};
+use misrule_host::files::{Report, quoted};
 use serde_json::Value;
 use std::path::PathBuf;
 
 /// Searches schedules for one that breaks the target, and minimizes what it finds
 ///
-/// First replays the schedules in corpus/TARGET: one whose verdict differs from its header is a failure, and
-/// failures recorded there are marked as known. Only `regress` reports schedules that have drifted.
+/// First replays the schedules in corpus/TARGET. Failures recorded there are marked as known; any other is new,
+/// and one that is gone gives exit code 3. Only `regress` reports schedules that have drifted.
 /// Without a budget the campaign runs until a failure or Ctrl-C.
 #[derive(Debug, Args)]
 // Each flag needs a heading. `help::COMMON_OF_FUZZ` names those that `-h` shows.
@@ -54,6 +54,11 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     junit: Option<PathBuf>,
     /// Print one JSON object
+    ///
+    /// `verdict` is `pass`, `fail`, `changed` (a kept failure is gone), `unknown` or `interrupted`. Each of the
+    /// `obligations` has a `name`, the `count` of its checks out `of` its chances, a `message` if something is
+    /// wrong, and a `state`: `met`, `untried` (too few chances), `weak` (a warning), `unmet` or `waived`.
+    /// `exits` counts how applications have ended.
     ///
     /// `coverage` has samples of executions, steps, seconds and coverage points. `mutators` has each one's
     /// `executions`, `steps`, `new_cells` and `failures`. `sometimes` counts executions per goal, `unreached`
@@ -149,8 +154,13 @@ pub(super) fn print_with<const N: usize>(
     finished: &Finished<'_>,
     more: [(&str, Value); N],
 ) -> Result<u8, Error> {
-    for problem in &finished.problems {
-        session.warn(problem)?;
+    finished.warnings.iter().try_for_each(|warning| session.warn(warning))?;
+    for Obligation { name, lack, .. } in finished.account.with(Standing::Unmet) {
+        if finished.verdict() == Verdict::Unknown {
+            writeln!(session.err, "inconclusive: {lack} (to accept that: --waive {})", quoted(name))?;
+        } else {
+            session.warn(lack)?;
+        }
     }
     let summary = summary::CampaignSummary(finished);
     if finished.plan.options.audience == Audience::Json {
@@ -162,5 +172,5 @@ pub(super) fn print_with<const N: usize>(
     } else {
         write!(session.out, "{}", summary.in_words(&session.name))?;
     }
-    Ok(finished.error.as_ref().map_or(finished.verdict.word_and_code().1, Error::code))
+    Ok(finished.error.as_ref().map_or(finished.verdict().word_and_code().1, Error::code))
 }

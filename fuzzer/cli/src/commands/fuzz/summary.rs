@@ -7,13 +7,11 @@ use super::counts::{
 use super::{behavior, varied};
 use crate::build;
 use crate::commands::word;
-use misrule_campaign::Finished;
 use misrule_campaign::goals::Witness;
-use misrule_campaign::summary::faults::never_happened;
+use misrule_campaign::summary::faults::{drawn, untested};
 use misrule_campaign::summary::followed::Followed;
-use misrule_campaign::summary::problems::{faults, undecided};
-use misrule_campaign::summary::server_problems::untested_faults;
 use misrule_campaign::watch::{self, REPORT};
+use misrule_campaign::{Finished, Obligation, Standing, Verdict};
 use misrule_files::failures::Saved;
 use misrule_files::functions::packages;
 use misrule_files::status::BugStatus;
@@ -41,7 +39,8 @@ impl CampaignSummary<'_> {
             .collect();
         let counted = |(name, executions): (&str, u64)| json!({ "name": name, "executions": executions });
         let sometimes: Vec<Value> = tally.sometimes.iter().copied().map(counted).collect();
-        let undecided: Vec<Value> = undecided(summary).map(counted).collect();
+        let undecided: Vec<Value> =
+            tally.undecided.iter().copied().filter(|(_, count)| *count > 0).map(counted).collect();
         let failures: Vec<Value> = self.0.saved.iter().map(|saved| saved.record.json()).collect();
         let mut object = json!({
             "command": "fuzz",
@@ -81,17 +80,19 @@ impl CampaignSummary<'_> {
             "mutators": mutators(summary),
             "failures": failures,
             "findings": failures,
-            "problems": self.0.problems,
+            "problems": problems(self.0).collect::<Vec<_>>(),
             "corpus_digest": self.digest(),
             "run": self.0.folder.shown.display().to_string(),
-            "verdict": self.0.verdict.word_and_code().0,
+            "verdict": self.0.verdict().word_and_code().0,
         });
         object["follow"] = plan.follow_json();
         // The macro takes no more fields.
-        object["faults_untested"] = self.untested().into();
+        object["faults_untested"] = untested(summary, plan).into();
+        object["obligations"] = self.0.account.json();
         if let Some(servers) = &self.0.servers {
             object["calls"]["overlapping"] = servers.overlapping.into();
             object["functions"] = self.functions();
+            object["exits"] = json!(servers.app_exits);
         }
         object["scenario"] = json!(self.0.reach().map(|reach| reach.as_json()));
         object["bugs"] = json!(self.0.bugs);
@@ -140,20 +141,8 @@ impl CampaignSummary<'_> {
         let of_hosts = summary.tally.service.host_faults.iter();
         let of_hosts =
             of_hosts.map(|(word, &count)| (word.as_str(), FaultCount { drawn: count, applied: count }));
-        let usual = faults(summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers);
+        let usual = drawn(summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers);
         usual.map(|(word, count)| -> (&str, _) { (word, count) }).chain(of_hosts)
-    }
-
-    /// The faults that were allowed, and never happened.
-    fn untested(&self) -> Vec<&'static str> {
-        let mut words = never_happened(&self.0.outcome.summary, &self.0.plan, self.0.servers.as_ref());
-        words.extend(
-            self.0
-                .servers
-                .iter()
-                .flat_map(|counts| untested_faults(counts, &self.0.outcome.summary, &self.0.plan)),
-        );
-        words
     }
 
     /// How time has passed for nodes that are processes, and why their replays may differ.
@@ -367,7 +356,7 @@ impl CampaignSummary<'_> {
                 [datagrams.lost, datagrams.delayed, datagrams.duplicated].map(grouped);
             let _ = writeln!(out, "datagrams  lost {lost}, delayed {delayed}, duplicated {duplicated}");
         }
-        let untested = self.untested();
+        let untested = untested(summary, &self.0.plan);
         // A failure ends a campaign early, and then the list says little.
         if !untested.is_empty() && self.0.saved.is_empty() {
             let _ = writeln!(out, "untested   {} (allowed, but never happened)", untested.join(", "));
@@ -380,7 +369,29 @@ impl CampaignSummary<'_> {
                 writeln!(out, "overlap    {some} of {all} requests were open at the same time as another");
         }
         out.push_str(&(traffic_words(&self.0.traffic) + &repeats_words(summary)));
-        out + &self.result_words(program) + &self.last_line()
+        for (exit, count) in &tally.servers.app_exits {
+            let _ = writeln!(out, "exits      {}: {}", counted(*count, "time"), clean(exit));
+        }
+        out + &self.checked_words() + &self.result_words(program) + &self.last_line()
+    }
+
+    /// The lines on what a pass rests on.
+    fn checked_words(&self) -> String {
+        let account = &self.0.account;
+        if account.verdict() != Verdict::Pass {
+            return String::new();
+        }
+        let met = account.with(Standing::Met).chain(account.with(Standing::Weak)).filter(|it| it.is_needed());
+        let one = |it: &Obligation| format!("{} {}", it.name, grouped(it.count));
+        let lists = [
+            ("checked", met.map(one).collect::<Vec<_>>()),
+            ("waived", account.with(Standing::Waived).map(one).collect()),
+        ];
+        let lists = lists.into_iter().filter(|(_, list)| !list.is_empty());
+        lists
+            .map(|(label, list)| format!("{label:<11}{}\n", clean(&list.join(", "))))
+            .collect::<Vec<_>>()
+            .concat()
     }
 
     /// The lines on failures and bugs, and on what to do next.
@@ -420,7 +431,7 @@ impl CampaignSummary<'_> {
             "\ntarget={} verdict={} failures={failures} executions={} steps={} seconds={:.3} seed={} \
              corpus_digest={} run={} findings={failures}{inconclusive} new={new}{on_base}\n",
             word(plan.target.name),
-            self.0.verdict.word_and_code().0,
+            self.0.verdict().word_and_code().0,
             summary.executions,
             summary.steps,
             self.0.seconds,
@@ -429,6 +440,12 @@ impl CampaignSummary<'_> {
             word(&self.0.folder.shown.display().to_string())
         )
     }
+}
+
+/// Why the campaign cannot pass, and then its warnings.
+pub(super) fn problems<'a>(finished: &'a Finished<'_>) -> impl Iterator<Item = &'a str> {
+    let unmet = finished.account.with(Standing::Unmet).map(|obligation| &obligation.lack);
+    unmet.chain(&finished.warnings).map(String::as_str)
 }
 
 /// A line for a failure.

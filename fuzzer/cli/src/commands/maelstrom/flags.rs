@@ -112,7 +112,10 @@ pub(super) struct Own {
     /// New directory for the results [default: runs/WORKLOAD/UTC-ID]
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<String>,
-    /// Exit with 2 instead of 0 after a warning, e.g. if a kind of request never succeeded
+    /// Pass although this obligation is not met, e.g. `request:cas`; can be repeated
+    #[arg(long, value_name = "NAME")]
+    pub(super) waive: Vec<String>,
+    /// Exit with 2 instead of 0 also after a warning, e.g. if few requests succeeded
     #[arg(long)]
     pub(super) strict: bool,
     /// Print one JSON object

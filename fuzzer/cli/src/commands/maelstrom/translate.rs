@@ -156,5 +156,5 @@ fn own(flags: &Own) -> impl Iterator<Item = String> {
         switch(flags.json, "--json"),
         switch(flags.quiet, "--quiet"),
     ];
-    all.into_iter().flatten()
+    all.into_iter().flatten().chain(flags.waive.iter().map(|name| format!("--waive={name}")))
 }

@@ -228,13 +228,12 @@ impl TaskRunner<'_> {
             unless_error(violation)?;
         }
         let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
-        if let Some(expected) = unmet(&entry.expect, shown.as_deref()) {
-            let saw = match &replay.violation {
-                Some(violation) => format!("it breaks {}", violation.property),
-                None => "it passes; after a fix, run `regress --fixed` with its bug, or `regress --update`"
-                    .to_owned(),
-            };
-            let text = format!("{} records {expected}; now {saw}", entry.name);
+        let expected = unmet(&entry.expect, shown.as_deref());
+        if expected.is_some() && replay.violation.is_none() {
+            self.result.summary.gone.insert(entry.name.clone());
+        }
+        if let Some((expected, now)) = expected.zip(replay.violation.as_ref()) {
+            let text = format!("{} records {expected}; now it breaks {}", entry.name, now.property);
             let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
             // The schedule does not list the choices of its tail, so report those that ran.

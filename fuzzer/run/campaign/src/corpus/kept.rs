@@ -5,33 +5,51 @@ use crate::plan::Plan;
 use misrule_engine::bugs::Bug;
 use misrule_files::bugs::{self, BugFile, State};
 use misrule_files::commands;
-use misrule_files::described::Tie;
+use misrule_files::described::{Described, Tie};
 use misrule_files::listing::schedules_in;
 use misrule_files::schedules::{self, Loaded};
 use misrule_files::spec::Spec;
 use misrule_host::deadline::Deadline;
 use misrule_host::exit::Error;
+use misrule_host::project;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use misrule_search::Entry;
 use misrule_world::{Expectation, Target};
 use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
 
 /// The files as they were when the campaign began. Workers get this copy, so the directory may change
 /// meanwhile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Corpus {
-    /// Each with the specification that its header names, in the order of names.
-    files: Vec<(CorpusFile, Option<Spec>)>,
-    /// The schedules that belong to this campaign, but record commands that it no longer
-    /// has. Only `regress` runs them, and their bugs stay open.
-    outdated: Vec<CorpusFile>,
-    /// The bugs that have a schedule among those.
+    /// In the order of names.
+    files: Vec<Kept>,
+    /// For each schedule that belongs to this campaign and cannot run, the reason.
+    pub(crate) unrun: Vec<String>,
+    /// The bugs that have a schedule among `files`, except fixed ones with a guard that cannot run.
     pub(crate) bugs: Vec<BugFile>,
-    /// The bugs whose files list no schedule that exists.
+    /// The open bugs whose files list no schedule that exists.
     pub(crate) bare_bugs: Vec<BugFile>,
     /// How many schedules were left out because they start another node program.
     pub(crate) of_other_programs: usize,
+}
+
+/// A schedule of the corpus.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Kept {
+    file: CorpusFile,
+    /// The specification that its header names.
+    spec: Option<Spec>,
+    /// The campaign as `misrule.toml` describes it now, if that has changed the schedule's commands.
+    described: Option<Described>,
+}
+
+impl Kept {
+    fn load<'a>(&self, target: &'a Target) -> Result<Loaded<'a>, Error> {
+        let Self { file, spec, described } = self;
+        schedules::parse_described(file.name.clone(), &file.bytes, target, spec.clone(), described.as_ref())
+    }
 }
 
 impl Corpus {
@@ -39,6 +57,7 @@ impl Corpus {
         let mut corpus = Self::default();
         let own = commands::of(plan.target, &plan.options.set);
         let directory = plan.options.project().join("corpus").join(plan.target.name);
+        let mut unloaded = Vec::new();
         for path in schedules_in(session, &directory)? {
             let file = CorpusFile::read(session, &path)?;
             let header = file.header().filter(|header| header.target == plan.target.name);
@@ -48,33 +67,56 @@ impl Corpus {
                 // The file belongs to a coverage corpus: the user passed this directory to `--corpus`.
                 continue;
             }
-            if header.is_some_and(|header| commands::of(plan.target, &header.settings) != own) {
-                let tie = Tie::read(&file.text(), plan.target).ok().flatten();
-                let named = plan.options.named.as_ref();
-                if tie.zip(named).is_some_and(|(tie, named)| tie.name == named.tie.name) {
-                    corpus.outdated.push(file);
-                } else {
-                    corpus.of_other_programs += 1;
+            let has_other_commands = header.is_some_and(|it| commands::of(plan.target, &it.settings) != own);
+            let described = if has_other_commands { described(session, plan, &file)? } else { None };
+            if has_other_commands && described.is_none() {
+                corpus.of_other_programs += 1;
+                continue;
+            }
+            let kept = Kept { spec: schedules::spec_of(session, &path, &file.bytes)?, file, described };
+            // The steps may not fit the new commands, which is no reason not to search.
+            match has_other_commands.then(|| kept.load(plan.target).err()).flatten() {
+                Some(error) => {
+                    corpus.unrun.push(format!("{error}; run `regress --repair --update`"));
+                    unloaded.push(kept.file.name);
                 }
-            } else {
-                let spec = schedules::spec_of(session, &path, &file.bytes)?;
-                corpus.files.push((file, spec));
+                None => corpus.files.push(kept),
             }
         }
-        let is_bare = |bug: &BugFile| !bug.schedule_paths().any(|path| session.at(&path).exists());
-        let (bare_bugs, mut bugs): (Vec<_>, Vec<_>) =
-            bugs::in_directory(session, &directory)?.into_iter().partition(is_bare);
-        bugs.retain(|bug| corpus.files_of(bug).next().is_some());
-        Ok(Self { bugs, bare_bugs, ..corpus })
+        for bug in bugs::in_directory(session, &directory)? {
+            corpus.add_bug(session, bug, &unloaded);
+        }
+        Ok(corpus)
+    }
+
+    /// `unloaded` has the schedules that exist, and cannot run.
+    fn add_bug(&mut self, session: &Session<'_>, bug: BugFile, unloaded: &[String]) {
+        let missing: Vec<_> = bug.schedule_paths().filter(|path| !session.at(path).exists()).collect();
+        let is_bare = missing.len() == bug.schedules.len();
+        let has_own = self.files_of(&bug).next().is_some();
+        let is_fixed = bug.state == State::Fixed;
+        // Nothing tells to which campaign a bug without any schedule belongs.
+        if is_fixed && (has_own || is_bare) {
+            let lists = |path: &PathBuf| {
+                format!("{} lists {}, which does not exist", bug.path.display(), path.display())
+            };
+            self.unrun.extend(missing.iter().map(lists));
+        }
+        let is_whole = missing.is_empty() && !unloaded.iter().any(|name| bug.lists(name));
+        if is_bare && !is_fixed {
+            self.bare_bugs.push(bug);
+        } else if has_own && (is_whole || !is_fixed) {
+            self.bugs.push(bug);
+        }
     }
 
     fn files_of(&self, bug: &BugFile) -> impl Iterator<Item = &CorpusFile> {
-        self.files.iter().map(|(file, _)| file).chain(&self.outdated).filter(|file| bug.lists(&file.name))
+        self.files.iter().map(|kept| &kept.file).filter(|file| bug.lists(&file.name))
     }
 
-    /// How many schedules of this campaign are left out because its commands have changed.
-    pub(crate) fn outdated(&self) -> usize {
-        self.outdated.len()
+    /// How many schedules run.
+    pub(crate) fn runnable(&self) -> usize {
+        self.files.len()
     }
 
     /// The bugs that excuse failures. A bug whose schedules have all become guards does not, whatever its
@@ -93,8 +135,20 @@ impl Corpus {
     }
 
     pub(crate) fn load<'a>(&self, target: &'a Target) -> Result<Vec<Loaded<'a>>, Error> {
-        self.files.iter().map(|(file, spec)| file.load(target, spec.clone())).collect()
+        self.files.iter().map(|kept| kept.load(target)).collect()
     }
+}
+
+/// The campaign of `misrule.toml` for a schedule, if that is the campaign that runs.
+fn described(session: &Session<'_>, plan: &Plan<'_>, file: &CorpusFile) -> Result<Option<Described>, Error> {
+    let tie = Tie::read(&file.text(), plan.target).ok().flatten();
+    let Some(named) = plan.options.named.as_ref().filter(|it| tie.is_some_and(|tie| tie.name == it.tie.name))
+    else {
+        return Ok(None);
+    };
+    let campaigns = project::named_targets(session, &named.project)?;
+    Described::find(&file.text(), plan.target, &campaigns)
+        .map_err(|why| Error::Input(format!("{}: {why}", file.name)))
 }
 
 /// The schedules as the search replays them.

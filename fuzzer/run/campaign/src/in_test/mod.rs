@@ -6,7 +6,7 @@ pub use result::{CampaignFailure, CampaignResult};
 
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
-use crate::run::run_plan;
+use crate::run::{Before, run_plan};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
@@ -215,7 +215,15 @@ impl Campaign {
         self
     }
 
-    /// Makes the campaign fail if it missed something, for example if one kind of request never succeeded.
+    /// Lets the campaign pass although this obligation is not met, such as `"request:cas"`. A campaign that is
+    /// inconclusive names it. Can be repeated.
+    pub fn waive(mut self, name: &str) -> Self {
+        self.options.waive.push(name.to_owned());
+        self
+    }
+
+    /// Makes the campaign fail also if it missed something that you did not ask for, such as a goal of the
+    /// model.
     pub fn strict(mut self) -> Self {
         self.options.strict = true;
         self
@@ -293,9 +301,10 @@ impl Campaign {
         plan.check()?;
         let directory = self.regressions.join(self.target.name);
         let mut result = CampaignResult::new(plan.search.seed, directory.clone());
-        crate::in_test::result::replay_saved(&session, &plan, &directory, &mut result)?;
-        if result.is_ok() {
-            result.add(run_plan(&mut session, plan, None, Purpose::Search)?, temporary)?;
+        let obligations = result::replay_saved(&session, &plan, &directory, &mut result)?;
+        if result.failures().is_empty() {
+            let before = Before { obligations, ..Before::default() };
+            result.add(run_plan(&mut session, plan, before, Purpose::Search)?, temporary)?;
         }
         Ok(result)
     }

@@ -4,7 +4,7 @@ use crate::corpus::saved::{self, Saved};
 use crate::plan::Plan;
 use crate::run::Finished;
 use crate::summary::followed::Followed;
-use crate::verdict::Verdict;
+use crate::verdict::{Obligation, Standing, Verdict};
 use misrule_engine::{Fingerprint, Source};
 use misrule_files::folder::{MINIMIZED, safe, write};
 use misrule_files::schedules::Loaded;
@@ -20,25 +20,24 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fs, io};
 use tempfile::TempDir;
 
+const AFTER_DRIFT: &str = "It guards nothing now. If a fix has made those steps \
+    impossible, delete their lines. Otherwise run `regress --repair --update FILE`, or delete the file";
+
 /// What a [`Campaign`](crate::Campaign) found. It prints as the reports of its failures.
 #[derive(Debug)]
 #[must_use = "call `assert_ok`, or the test passes whatever was found"]
 pub struct CampaignResult {
     failures: Vec<CampaignFailure>,
+    /// They begin with those of `unmet`.
     warnings: Vec<String>,
     /// Saved schedules that were not replayed, and why. They may belong to another test, so this is no
     /// warning.
     skipped: Vec<String>,
-    /// Whether a saved schedule has drifted, and so guards nothing.
-    has_drift: bool,
-    /// Whether the campaign tested nothing, a saved schedule has drifted, a strict campaign missed something,
-    /// or the goal was not reached.
-    is_inconclusive: bool,
-    is_strict: bool,
+    /// The verdict of the search, if it has run.
+    verdict: Option<Verdict>,
+    unmet: Vec<Obligation>,
     goals: Vec<(&'static str, u64)>,
     unreached: Vec<&'static str>,
-    /// The goal that the campaign concentrated on, if it did not reach it.
-    missed_goal: Option<String>,
     goal_schedule: Option<String>,
     /// The lines about the campaign's scenario.
     scenario: Option<String>,
@@ -85,12 +84,10 @@ impl CampaignResult {
             failures: Vec::new(),
             warnings: Vec::new(),
             skipped: Vec::new(),
-            has_drift: false,
-            is_inconclusive: false,
-            is_strict: false,
+            verdict: None,
+            unmet: Vec::new(),
             goals: Vec::new(),
             unreached: Vec::new(),
-            missed_goal: None,
             goal_schedule: None,
             scenario: None,
             never_taken: Vec::new(),
@@ -106,26 +103,27 @@ impl CampaignResult {
         }
     }
 
-    /// Replays a saved schedule, which must pass whatever its header records.
+    /// Replays a saved schedule, which must pass whatever its header records. Returns why it guards nothing,
+    /// if so.
     fn add_saved(
         &mut self,
         plan: &Plan<'_>,
         path: PathBuf,
         text: String,
         loaded: &mut Loaded<'_>,
-    ) -> Result<(), Error> {
+    ) -> Result<Option<String>, Error> {
         let replay = loaded.replay(true, &mut |_, _| {}).evaluated()?.replay;
         let Some(violation) = &replay.violation else {
             let undecided = replay.inconclusive().or_else(|| loaded.undecided());
             let undecided = undecided.map(|why| format!("{}: {why}", loaded.path));
-            self.has_drift |= !replay.drift.is_empty();
-            self.warnings.extend(loaded.first_drift(&replay).or(undecided));
-            return Ok(());
+            let drift = loaded.first_drift(&replay);
+            let drift = drift.map(|drift| format!("a saved schedule has drifted: {drift}. {AFTER_DRIFT}"));
+            return Ok(drift.or(undecided));
         };
         if plan.search.conformance == Conformance::Off && Source::of(violation) == Some(Source::Conformance) {
-            return Ok(());
+            return Ok(None);
         }
-        let Some(mut shown) = shown::failure(loaded, &replay, "") else { return Ok(()) };
+        let Some(mut shown) = shown::failure(loaded, &replay, "") else { return Ok(None) };
         shown.commands = vec![("schedule".to_owned(), format!("{}, saved by an earlier run", loaded.path))];
         self.failures.push(CampaignFailure {
             property: violation.property.clone(),
@@ -137,16 +135,15 @@ impl CampaignResult {
             schedule: text,
             file: Some(path),
         });
-        Ok(())
+        Ok(None)
     }
 
     /// Adds what the search found.
     pub(crate) fn add(&mut self, finished: Finished<'_>, temporary: Option<TempDir>) -> Result<(), Error> {
-        self.missed_goal = finished.goal().filter(|(_, count)| *count == 0).map(|(goal, _)| goal.to_owned());
         self.scenario = finished.reach().map(|reach| reach.in_words(None));
-        let is_reached = self.missed_goal.is_none();
+        let is_reached = finished.goal().is_none_or(|(_, count)| count > 0);
         self.never_taken = finished.followed.as_ref().map_or_default(Followed::never_taken);
-        let Finished { plan, folder, outcome, saved, unreached, witness, verdict, problems, error, .. } =
+        let Finished { plan, folder, outcome, saved, unreached, witness, account, warnings, error, .. } =
             finished;
         error.map_or(Ok(()), Err)?;
         for saved in saved {
@@ -173,20 +170,16 @@ impl CampaignResult {
         self.goals = summary.tally.sometimes;
         self.unreached = unreached;
         self.goal_schedule = witness.filter(|_| is_reached).map(|witness| witness.text);
-        // The warnings so far are about saved schedules that guard nothing.
-        self.is_inconclusive = verdict == Verdict::Unknown
-            || self.has_drift
-            || (plan.options.strict && !self.warnings.is_empty());
-        self.is_strict = plan.options.strict;
-        self.warnings.extend(problems);
+        self.verdict = Some(account.verdict());
+        self.unmet = account.with(Standing::Unmet).cloned().collect();
+        self.warnings = self.unmet.iter().map(|it| it.lack.clone()).chain(warnings).collect();
         self.temporary = temporary;
         Ok(())
     }
 
-    /// Whether nothing failed, no saved schedule has drifted, a [strict](crate::Campaign::strict) campaign
-    /// missed nothing, and one with a [goal](crate::Campaign::goal) reached it.
+    /// Whether nothing failed, and the campaign has checked all that it was asked to.
     pub fn is_ok(&self) -> bool {
-        self.failures.is_empty() && !self.is_inconclusive
+        self.verdict == Some(Verdict::Pass)
     }
 
     /// The failures, in the order in which they were found.
@@ -285,15 +278,20 @@ pub(crate) fn replay_saved(
     plan: &Plan<'_>,
     directory: &Path,
     result: &mut CampaignResult,
-) -> Result<(), Error> {
+) -> Result<Vec<Obligation>, Error> {
+    let mut obligations = Vec::new();
+    let unmet = |lack: String| Obligation::unmet("guards", lack);
     saved::each(session, plan, directory, &mut |saved| {
         match saved {
-            Saved::Own { path, text, mut loaded } => result.add_saved(plan, path, text, &mut loaded)?,
+            Saved::Own { path, text, mut loaded } => {
+                obligations.extend(result.add_saved(plan, path, text, &mut loaded)?.map(unmet))
+            }
             Saved::Skipped(why) => result.skipped.push(why),
-            Saved::Unknown(why) => result.warnings.push(why),
+            Saved::Unknown(why) => obligations.push(unmet(why).unasked()),
         }
         Ok(())
-    })
+    })?;
+    Ok(obligations)
 }
 
 /// Writes a schedule under a name that ends in a hash of its content, so that tests in parallel do not
@@ -312,7 +310,7 @@ impl fmt::Display for CampaignResult {
         for failure in &self.failures {
             writeln!(f, "{}", failure.report)?;
         }
-        for warning in &self.warnings {
+        for warning in &self.warnings[self.unmet.len()..] {
             writeln!(f, "warning    {warning}")?;
         }
         for skipped in &self.skipped {
@@ -322,19 +320,8 @@ impl fmt::Display for CampaignResult {
             writeln!(f, "unreached  {}", clean(&self.unreached.join(", ")))?;
         }
         f.write_str(self.scenario.as_deref().unwrap_or_default())?;
-        if let Some(goal) = self.missed_goal.as_ref().filter(|_| self.is_inconclusive) {
-            writeln!(f, "verdict    inconclusive: the goal `{goal}` was not reached")?;
-        } else if self.has_drift {
-            writeln!(f, "verdict    inconclusive: a saved schedule has drifted, so it guards nothing")?;
-            writeln!(
-                f,
-                "next       If a fix has made those steps impossible, delete their lines. Otherwise"
-            )?;
-            writeln!(f, "           run `regress --repair --update FILE`, or delete the file.")?;
-        } else if self.is_inconclusive && self.is_strict {
-            writeln!(f, "verdict    inconclusive: the campaign is strict, and it missed something")?;
-        } else if self.is_inconclusive {
-            writeln!(f, "verdict    inconclusive: the campaign tested too little for a verdict")?;
+        for Obligation { name, lack, .. } in &self.unmet {
+            writeln!(f, "verdict    inconclusive: {lack} (to accept that: .waive({name:?}))")?;
         }
         if self.executions == 0 {
             return Ok(());

@@ -127,7 +127,12 @@ pub struct Options {
     #[cfg_attr(feature = "clap", arg(default_value = "on"))]
     #[cfg_attr(feature = "clap", arg(value_parser = one_of(&SnapshotUse::ALL), ignore_case = true))]
     pub snapshots: SnapshotUse,
-    /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal, or a fault that you asked for
+    /// Pass although this obligation is not met, e.g. `request:cas`; an inconclusive campaign names it. Can be
+    /// repeated
+    #[cfg_attr(feature = "clap", arg(long, value_name = "NAME", help_heading = "Output"))]
+    #[serde(skip)]
+    pub waive: Vec<String>,
+    /// Exit with 2 instead of 0 also if the campaign missed what you did not ask for, e.g. a goal of the model
     #[cfg_attr(feature = "clap", arg(long, help_heading = "Output"))]
     pub strict: bool,
     /// Exit with 1 only for new failures, not for those that the corpus records
@@ -326,6 +331,7 @@ impl Default for Options {
             executions: None,
             steps: None,
             time: None,
+            waive: Vec::new(),
             strict: false,
             allow_known: false,
             skip_liveness: false,

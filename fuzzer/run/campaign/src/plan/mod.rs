@@ -8,6 +8,7 @@ use crate::goals::following::{self, Following};
 use crate::goals::scenario;
 use crate::options::{CAMPAIGN, Options, Start};
 use crate::plan::lenses::{lens_and_views, spelled};
+use crate::verdict::Account;
 use crate::{goals, options::vary};
 use misrule_engine::{Budget, Combination, Drawn};
 use misrule_files::counterexample::{Counterexample, Reading};
@@ -47,8 +48,8 @@ pub struct Plan<'a> {
     pub search: misrule_search::Options,
     /// The number of worker processes. With 0, this process runs the jobs.
     pub workers: usize,
-    /// Whether `--vary` was given, even if there is nothing to draw.
-    pub(crate) wants_to_vary: bool,
+    /// The words of `--vary` as they were given, even if there is nothing to draw.
+    pub(crate) asked_to_vary: Vec<String>,
     /// The time limit of the search. Any rest of `--time` is for minimizing.
     pub(crate) search_time: Option<Duration>,
     /// The names of scenarios, if the goal is none of them.
@@ -123,7 +124,7 @@ impl<'a> Plan<'a> {
             options,
             search,
             workers,
-            wants_to_vary: !asked.vary.is_empty(),
+            asked_to_vary: asked.vary.clone(),
             faults: asked.faults.clone(),
             started: clock::utc(now),
             search_time: asked.time.map(|time| time.saturating_sub(time * fifths_to_minimize / 5)),
@@ -350,7 +351,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Writes `manifest.json`: at the start without a verdict, at the end with one.
-    pub(crate) fn write_manifest(&self, folder: &Folder, verdict: Option<&str>) -> Result<(), Error> {
+    pub(crate) fn write_manifest(&self, folder: &Folder, account: Option<&Account>) -> Result<(), Error> {
         let options = &self.options;
         let manifest = json!({
             "format": 1,
@@ -383,8 +384,9 @@ impl<'a> Plan<'a> {
             "minimize": options.minimize,
             "steps_max": options.steps_max,
             "start": self.started,
-            "end": verdict.map(|_| clock::utc(clock::since_1970())),
-            "verdict": verdict,
+            "end": account.map(|_| clock::utc(clock::since_1970())),
+            "verdict": account.map(|account| account.verdict().word_and_code().0),
+            "obligations": account.map(Account::json),
         });
         write(&folder.path.join("manifest.json"), &pretty(&manifest))
     }

@@ -6,7 +6,7 @@ mod figures;
 
 use crate::options::Audience;
 use crate::plan::Plan;
-use crate::verdict::Verdict;
+use crate::verdict::{Account, Obligation, Verdict};
 use misrule_engine::{Execution, Failure, IfDisabled, Mode, RecoveryEnd, TraceRecorder, Watcher, execute};
 use misrule_files::failures::{Draws, Saved, Saver};
 use misrule_files::{resolve, spec};
@@ -149,36 +149,45 @@ impl SteadyExecution {
         self.options.availability.filter(|least| self.failure.is_none() && is_unmet(least))
     }
 
-    /// The verdict on the target. The share of successes in a stopped execution decides nothing.
-    pub(crate) fn verdict(&self) -> Verdict {
-        match (self.unmet_availability().is_some(), self.is_stopped()) {
-            _ if self.failure.is_some() => Verdict::Fail,
-            (true, false) => Verdict::Fail,
-            (true, true) => Verdict::Unknown,
-            (false, _) if self.end == End::Stuck => Verdict::Unknown,
-            (false, _) => Verdict::Pass,
-        }
+    /// Whether the target has failed, also by serving too little. The share of successes in a stopped
+    /// execution decides nothing.
+    pub(crate) fn is_failure(&self) -> bool {
+        self.has_failed() || self.unmet_availability().is_some() && !self.is_stopped()
     }
 
-    /// Warnings for the campaign's summary.
-    pub(crate) fn problems(&self) -> impl Iterator<Item = String> {
+    /// Its own verdict.
+    fn verdict(&self) -> Verdict {
+        Account {
+            has_failed: self.is_failure(),
+            obligations: self.obligations().collect(),
+            ..Account::default()
+        }
+        .verdict()
+    }
+
+    /// What it has left open.
+    pub(crate) fn obligations(&self) -> impl Iterator<Item = Obligation> {
+        let unmet = |name, lack: &str| Obligation::unmet(name, format!("steady execution: {lack}"));
         let unavailable = self.unmet_availability().map(|least| {
             let part = if self.is_stopped() { " before it was stopped, which decides nothing" } else { "" };
-            format!(
-                "{:.4} of the requests succeeded{part}, and --availability asks for {least}",
-                self.share()
-            )
+            let share = self.share();
+            let lack =
+                format!("{share:.4} of the requests succeeded{part}, and --availability asks for {least}");
+            unmet("availability", &lack)
         });
         let inconclusive = match self.end {
             End::Complete | End::Stopped => None,
-            End::Inconclusive => Some("the liveness phase was inconclusive".to_owned()),
-            End::Stuck => Some(format!(
-                "it was stopped after over {} s without a reply; a node may hang, or a wrong reply may \
-                 take long to refute",
-                LAST_REPLY.as_secs()
-            )),
+            End::Inconclusive => Some(unmet("steady", "the liveness phase was inconclusive").unasked()),
+            End::Stuck => {
+                let lack = format!(
+                    "it was stopped after over {} s without a reply; a node may hang, or a wrong reply may \
+                     take long to refute",
+                    LAST_REPLY.as_secs()
+                );
+                Some(unmet("steady", &lack))
+            }
         };
-        unavailable.into_iter().chain(inconclusive).map(|text| format!("steady execution: {text}"))
+        unavailable.into_iter().chain(inconclusive)
     }
 
     /// Writes the failure to a pending directory, in case the process is killed. Errors are left for
@@ -301,7 +310,6 @@ mod tests {
             let steady =
                 SteadyExecution { options, setup, traffic: Traffic::default(), took, end, failure: None };
             assert_eq!(steady.verdict(), verdict, "{end:?}, {availability:?}");
-            assert_eq!(steady.problems().count(), usize::from(verdict == Verdict::Unknown));
             assert_eq!(steady.note().is_some(), end != End::Complete);
         }
     }

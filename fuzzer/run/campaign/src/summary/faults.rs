@@ -1,17 +1,29 @@
-//! The faults that a campaign was allowed to inject, and that never happened. A pass says nothing about them.
+//! The faults that a campaign has injected, and those that it was allowed to inject but never did. A pass says
+//! nothing about the latter.
 
 use crate::options::vary;
 use crate::plan::Plan;
+use misrule_files::functions::packages;
 use misrule_search::Summary;
-use misrule_world::{ChoiceKind, DiskEvents, DiskOutcome, NodeFault, On, Role, ServerCounts};
+use misrule_world::{
+    ChoiceKind, DiskEvents, DiskOutcome, FaultCount, NodeFault, On, Role, ServerCounts, ServerFault,
+};
 
-/// The names of those faults, as in the summary's other counts. `crash-point` stands for a crash inside a
-/// call. `servers` is set if the nodes are servers.
-pub fn never_happened(
-    summary: &Summary,
-    plan: &Plan<'_>,
-    servers: Option<&ServerCounts>,
-) -> Vec<&'static str> {
+/// How often each kind of fault was drawn, and had an effect.
+pub fn drawn(summary: &Summary) -> impl Iterator<Item = (ChoiceKind, FaultCount)> {
+    ChoiceKind::all().filter(|kind| kind.is_fault()).map(|kind| (kind, summary.choices[kind as usize]))
+}
+
+/// The names of the faults that were allowed and never happened, as in the summary's other counts.
+/// `crash-point` stands for a crash inside a call.
+pub fn untested(summary: &Summary, plan: &Plan<'_>) -> Vec<&'static str> {
+    let servers = plan.target.is_of_servers().then_some(&summary.tally.servers);
+    let mut words = untested_choices(summary, plan, servers);
+    words.extend(servers.into_iter().flat_map(|counts| untested_on_servers(counts, summary, plan)));
+    words
+}
+
+fn untested_choices(summary: &Summary, plan: &Plan<'_>, servers: Option<&ServerCounts>) -> Vec<&'static str> {
     let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
     let roles_allow = |kind| {
         let fault = match kind {
@@ -51,4 +63,20 @@ pub fn never_happened(
         }
     }
     words
+}
+
+fn untested_on_servers(counts: &ServerCounts, summary: &Summary, plan: &Plan<'_>) -> Vec<&'static str> {
+    let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
+    let may_jump = plan.setup.settings.iter().any(|(name, value)| name == "jumps" && value != "0");
+    // The summary's line `functions` says why a server has none.
+    let has_functions = !packages(&summary.functions).is_empty();
+    let is_allowed = |kind: &ServerFault| {
+        plan.search.faults.draws_server_fault(*kind)
+            && contracts.iter().any(|contract| contract.allows_server_fault(*kind))
+            && counts.roles_allow(NodeFault::Server(*kind))
+            && (has_functions || *kind != ServerFault::Failpoint)
+            && (may_jump || *kind != ServerFault::ClockJump)
+    };
+    let untested = ServerFault::faults().filter(is_allowed).filter(|kind| counts.of(*kind) == 0);
+    untested.map(ServerFault::word).collect()
 }

@@ -13,12 +13,8 @@ use std::fmt::Write;
 #[derive(Clone, Debug)]
 pub struct Followed {
     counts: SpecCounts,
-    /// All executions of the campaign.
-    executions: u64,
     /// Notes on the parts of the specification that misrule skips.
     notes: Vec<String>,
-    /// The properties that are only partly checked. Empty with `--skip-liveness`.
-    unchecked: Vec<String>,
 }
 
 impl Followed {
@@ -27,9 +23,12 @@ impl Followed {
     pub(crate) fn take(summary: &mut Summary, plan: &Plan<'_>) -> Option<Self> {
         plan.spec()?;
         let counts = summary.tally.spec.take().unwrap_or_default();
-        let notes = plan.skipped.sentences();
-        let unchecked = if plan.options.skip_liveness { Vec::new() } else { plan.skipped.properties.clone() };
-        Some(Self { counts, executions: summary.executions, notes, unchecked })
+        Some(Self { counts, notes: plan.skipped.sentences() })
+    }
+
+    /// How many executions it has followed.
+    pub(crate) fn executions(&self) -> u64 {
+        self.counts.executions
     }
 
     /// The actions that no followed execution took.
@@ -37,41 +36,17 @@ impl Followed {
         self.counts.actions.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name).collect()
     }
 
-    fn inconclusive(&self) -> impl Iterator<Item = (&'static str, u64)> {
+    /// Each reason why it has given up, with the number of such executions.
+    pub(crate) fn inconclusive(&self) -> impl Iterator<Item = (&'static str, u64)> {
         self.counts.out_of_bounds.iter().copied().filter(|(_, count)| *count > 0)
     }
 
     /// Whether the specification took no action and no deviation. It has then checked nothing.
     pub(crate) fn was_idle(&self) -> bool {
         let mut counts = self.counts.actions.iter().chain(&self.counts.deviations).peekable();
-        self.executions > 0
-            && (self.counts.steps == 0 || counts.peek().is_some() && counts.all(|(_, count)| *count == 0))
-    }
-
-    /// Why the configuration's properties keep a campaign from passing.
-    pub(crate) fn unchecked(&self) -> Option<String> {
-        let names = self.unchecked.join(", ");
-        (!names.is_empty())
-            .then(|| format!("a campaign cannot check all of {names}; --skip-liveness accepts that"))
-    }
-
-    /// Warnings that the specification checked too little for a pass to mean much.
-    pub(crate) fn problems(&self) -> Vec<String> {
-        let all = self.counts.executions;
-        if all == 0 && self.executions > 0 {
-            return vec!["the specification followed no execution".to_owned()];
-        }
-        let problem = |(why, count)| {
-            format!(
-                "the specification was inconclusive in {} of {} executions: {why}",
-                grouped(count),
-                grouped(all)
-            )
-        };
-        let idle =
-            "the specification took no action: no node emitted an event, and no Step or Agrees needed one";
-        let is_idle = self.was_idle() && self.counts.refused == 0 && self.inconclusive().next().is_none();
-        self.inconclusive().map(problem).chain(is_idle.then(|| idle.to_owned())).collect()
+        let is_idle =
+            self.counts.steps == 0 || counts.peek().is_some() && counts.all(|(_, count)| *count == 0);
+        is_idle && self.counts.refused == 0
     }
 
     /// Lines of the summary.

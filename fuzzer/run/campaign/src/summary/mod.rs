@@ -1,9 +1,7 @@
-//! What a campaign has to say at its end: what it has exercised, and what it has left unchecked.
+//! What a campaign has exercised, in words and as JSON, and advice on what it could do better.
 
-pub(crate) mod concerns;
+pub(crate) mod advice;
+pub(crate) mod exercised;
 pub mod faults;
 pub mod followed;
 pub(crate) mod inconclusive;
-pub mod problems;
-pub mod server_problems;
-pub(crate) mod until;

@@ -3,6 +3,7 @@
 
 use super::Supervisor;
 use super::orders::{Assignment, Attempt};
+use crate::verdict::Obligation;
 use misrule_engine::Failure;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
@@ -142,8 +143,9 @@ impl Supervisor<'_, '_> {
                     _ if self.tasks.is_needless(place) => {}
                     Attempt::First if is_stuck && !self.campaign.target.capabilities().is_slow => self
                         .mark_inconclusive(
+                            "confirmation",
                             "a step was still running at the end, and may hang; to find out, leave more time \
-                         than twice --hang-after",
+                             than twice --hang-after",
                         ),
                     Attempt::First => {}
                     Attempt::Journal(death) => self.mark_unexplained_death(&death),
@@ -180,19 +182,21 @@ impl Supervisor<'_, '_> {
     }
 
     /// Keeps the campaign from passing.
-    pub(super) fn mark_inconclusive(&mut self, why: &str) {
-        let text = format!("inconclusive: {why}");
-        if !self.inconclusive_reasons.contains(&text) {
-            self.inconclusive_reasons.push(text);
+    pub(super) fn mark_inconclusive(&mut self, name: &str, why: &str) {
+        if self.unmet.iter().all(|known| known.lack != why) {
+            self.unmet.push(Obligation::unmet(name, why));
         }
     }
 
     /// Marks the campaign inconclusive, because a worker died and there is no time to find the fatal
     /// execution.
     pub(super) fn mark_unexplained_death(&mut self, death: &Violation) {
-        self.mark_inconclusive(&format!(
-            "{} fails, and there was no time to find its schedule: {}",
-            death.property, death.message
-        ));
+        self.mark_inconclusive(
+            "confirmation",
+            &format!(
+                "{} fails, and there was no time to find its schedule: {}",
+                death.property, death.message
+            ),
+        );
     }
 }

@@ -18,6 +18,7 @@ use crate::corpus::coverage::{CorpusWriter, Growth};
 use crate::goals::Witness;
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;
+use crate::verdict::Obligation;
 use crate::workers::{Pool, Progress, Supervision};
 use misrule_engine::bugs::OnBase;
 use misrule_engine::{Failure, Fingerprint};
@@ -81,7 +82,7 @@ pub(crate) struct Supervisor<'m, 's> {
     /// The best schedule of each worker that minimizes, in case it must be killed.
     shortest: BTreeMap<usize, Vec<Choice>>,
     /// Reasons why the campaign cannot pass.
-    inconclusive_reasons: Vec<String>,
+    unmet: Vec<Obligation>,
 }
 
 /// How a campaign ended.
@@ -95,12 +96,11 @@ pub(crate) struct Ended {
     pub(crate) minimizing: Duration,
     pub(crate) growth: Growth,
     pub(crate) can_resume: bool,
-    pub(crate) shares_programs_with_base: bool,
     pub(crate) error: Option<Error>,
     /// Why the server may lack results.
     pub(crate) missing: Option<String>,
     /// Reasons why the campaign cannot pass, even without a failure.
-    pub(crate) inconclusive_reasons: Vec<String>,
+    pub(crate) unmet: Vec<Obligation>,
 }
 
 impl<'m, 's> Supervisor<'m, 's> {
@@ -138,7 +138,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             error: None,
             ending: None,
             shortest: BTreeMap::new(),
-            inconclusive_reasons: Vec::new(),
+            unmet: Vec::new(),
         }
     }
 
@@ -172,6 +172,7 @@ impl<'m, 's> Supervisor<'m, 's> {
         if !is_resumed && self.store.has_ended_before() && (self.tasks.is_over() || self.is_done_searching())
         {
             self.mark_inconclusive(
+                "results",
                 "the campaign at this URL had ended before this run began, so these are its old results. \
                  Give each night its own name, such as redis://HOST/nightly-DATE",
             );
@@ -250,8 +251,7 @@ impl<'m, 's> Supervisor<'m, 's> {
         self.view.end(status)?;
         let can_resume = self.pool.is_some() && !is_over && !self.tasks.has_enough();
         let minimizing = self.share.spent();
-        let Self { registry, witness, error, inconclusive_reasons, corpus_writer, known, mut tasks, .. } =
-            self;
+        let Self { registry, witness, error, unmet, corpus_writer, mut tasks, .. } = self;
         let (growth, unwritten) = corpus_writer.finish(if purpose == Purpose::Search {
             tasks.take_finds(true)
         } else {
@@ -266,10 +266,9 @@ impl<'m, 's> Supervisor<'m, 's> {
             minimizing,
             growth,
             can_resume,
-            shares_programs_with_base: known.base.is_some_and(|base| base.shares_programs),
             error,
             missing,
-            inconclusive_reasons,
+            unmet,
         })
     }
 

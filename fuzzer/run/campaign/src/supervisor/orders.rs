@@ -239,6 +239,7 @@ impl Supervisor<'_, '_> {
                 if self.campaign.target.capabilities().is_slow && was_silent(&violation) =>
             {
                 self.mark_inconclusive(
+                    "tasks",
                     "a task was given up: one of its steps took too long for --hang-after",
                 );
                 self.take(work, Done::Task(Box::default()), true);

@@ -4,17 +4,19 @@ use super::Supervisor;
 use super::orders::Assignment;
 use crate::bugs::standing;
 use crate::goals::Unreached;
+use crate::obligations::Counted;
 use crate::plan::Plan;
+use crate::summary::exercised::exercised;
 use crate::summary::followed::Followed;
-use crate::summary::inconclusive;
-use crate::summary::problems;
+use crate::summary::{advice, inconclusive};
+use crate::verdict::Standing;
 use misrule_engine::Failure;
 use misrule_files::folder::id;
 use misrule_files::status::{BugStatus, Process, Status, WorkerStatus};
 use misrule_host::exit::Error;
 use misrule_report::Exercised;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The supervisor's state that only the status uses.
 #[derive(Default)]
@@ -28,6 +30,8 @@ pub(super) struct Activity {
     /// Counts of faults, requests, goals and model steps, as of the last generation.
     exercised: Vec<Exercised>,
     guiding: Vec<String>,
+    /// The kept schedules whose failure is gone.
+    gone: BTreeSet<String>,
     /// The worker whose slow startup is shown. The others start the same cluster.
     pub(super) starting: Option<usize>,
 }
@@ -38,13 +42,17 @@ impl Activity {
         let followed = Followed::take(&mut summary, plan);
         let summary = &summary;
         let unreached = Unreached::of(campaign.target, &campaign.setup.settings, &summary.tally);
-        self.problems = problems::missed(summary, campaign.options.faults, &unreached);
+        let counted =
+            Counted { plan, summary, followed: followed.as_ref(), unreached: &unreached, steady: None };
+        let account = counted.so_far();
+        let open = account.with(Standing::Unmet).chain(account.with(Standing::Weak));
+        self.problems = open.map(|obligation| obligation.lack.clone()).collect();
         let servers = campaign.target.is_of_servers().then_some(&summary.tally.servers);
         self.problems.extend(inconclusive::warning(summary, servers));
-        self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
+        self.problems.extend(advice::on_search(plan, summary));
         self.guiding.clone_from(&summary.lenses);
-        self.exercised = problems::exercised(summary, campaign);
-        self.problems.extend(followed.iter().flat_map(Followed::problems));
+        self.gone.clone_from(&summary.gone);
+        self.exercised = exercised(summary, campaign);
         self.exercised.extend(followed.iter().flat_map(Followed::exercised));
     }
 }
@@ -87,7 +95,7 @@ impl Supervisor<'_, '_> {
     }
 
     fn standing(&self, failures: &[Failure]) -> Vec<BugStatus> {
-        standing(self.known.bugs, &self.plan.search.bugs, failures)
+        standing(self.known.bugs, &self.plan.search.bugs, failures, &self.activity.gone)
     }
 
     /// The status of the campaign that has ended.

@@ -3,6 +3,7 @@
 use super::charts::charts;
 use super::forecast::{SECONDS_MIN, outlook};
 use super::text::{count, duration, faults, moment, rate, short, time};
+use crate::verdict::{Standing, Verdict};
 use misrule_engine::Source;
 use misrule_files::folder::Folder;
 use misrule_files::functions::read_packages;
@@ -13,6 +14,7 @@ use misrule_files::status::{FailureStatus, Sample, Status, WorkerStatus};
 use misrule_host::exit::Error;
 use misrule_host::files::{quoted, write};
 use misrule_host::session::Session;
+use misrule_report::Exercised;
 use misrule_report::{Campaign, FailureEntry, campaign_page};
 use serde_json::Value;
 use std::fs;
@@ -87,9 +89,14 @@ impl Pages {
         // Without workers nothing is kept to resume from.
         let is_kept = !settings.is_empty() && self.folder.join("state").exists();
         let can_resume = is_kept && !status.exhausted && !status.is_running(age);
+        let is_unknown = manifest["verdict"] == Verdict::Unknown.word_and_code().0;
+        notices.extend(obligations(&manifest, Standing::Unmet).map(|it| format!("Inconclusive: {}.", it.2)));
+        let met = obligations(&manifest, Standing::Met).chain(obligations(&manifest, Standing::Weak));
+        let counts: Vec<_> = met.chain(obligations(&manifest, Standing::Waived)).collect();
+        let checked = (!counts.is_empty()).then(|| Exercised { what: "What was checked".to_owned(), counts });
         Ok(campaign_page(&Campaign {
             about: self.about(&manifest),
-            title: title(&status, &failures),
+            title: title(&status, &failures) + if is_unknown { ", but inconclusive" } else { "" },
             state: state(&status, age),
             notices,
             figures: figures(&status, &samples),
@@ -99,7 +106,7 @@ impl Pages {
             advice: outlook(&status, &samples),
             charts: charts(&samples, &found),
             workers: if status.ended.is_some() { Vec::new() } else { workers(&status) },
-            exercised: status.exercised,
+            exercised: checked.into_iter().chain(status.exercised).collect(),
             packages,
             settings: (
                 String::from_utf8_lossy(&settings).into_owned(),
@@ -227,6 +234,14 @@ impl Pages {
         }
         words.join(" ")
     }
+}
+
+/// The name, the count and the message of each obligation in a manifest that stands like this.
+fn obligations(manifest: &Value, standing: Standing) -> impl Iterator<Item = (String, u64, String)> {
+    let all = manifest["obligations"].as_array().into_iter().flatten();
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let row = move |it: &Value| (text(&it["name"]), it["count"].as_u64().unwrap_or(0), text(&it["message"]));
+    all.filter(move |it| it["state"] == standing.word()).map(row)
 }
 
 /// Whether this can be the name of a failure's directory: it leads nowhere else, and needs no quotes.

@@ -4,7 +4,7 @@
 
 mod read;
 
-use crate::listing::entries_in;
+use crate::listing::{all_below, entries_in};
 use crate::migrate;
 use crate::schedules::Loaded;
 use misrule_engine::bugs::{Bug, NEIGHBORS, Need, Rule};
@@ -93,6 +93,16 @@ pub fn edit<T>(
         }
     }
     Ok(result)
+}
+
+/// The schedules that the bugs in these directories list, at any depth, and that do not exist.
+pub fn missing_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+    let mut missing = Vec::new();
+    for path in all_below(session, folders)?.into_iter().filter(|path| name_in(path).is_some()) {
+        let bug = read::parse(&path, read_text(session, &path)?)?;
+        missing.extend(bug.schedule_paths().filter(|path| !session.at(path).exists()));
+    }
+    Ok(missing)
 }
 
 /// The name of the bug whose file this is.

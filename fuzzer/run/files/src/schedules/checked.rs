@@ -99,11 +99,16 @@ impl Loaded<'_> {
         self.inspect(replay, gave_up.map(|(why, _)| why))
     }
 
-    /// A warning if a checker has given up in a replay, and left the rest of it unchecked.
+    /// Why a replay is inconclusive, if a checker has given up and left the rest of it unchecked.
     pub fn undecided(&self) -> Option<String> {
         let tally = self.run.about().tally;
         let (name, _) = tally.undecided.into_iter().find(|(_, executions)| *executions > 0)?;
-        Some(format!("the checker `{name}` could not decide"))
+        Some(match name {
+            "node-settles" => {
+                "inconclusive: a program was too busy or printed too much; `--log` says which".to_owned()
+            }
+            _ => format!("inconclusive: the checker `{name}` could not decide"),
+        })
     }
 
     /// Why the specification has stopped following executions, and how often.
@@ -147,7 +152,6 @@ impl Loaded<'_> {
             verdict = Verdict::Unknown;
         }
         notes.splice(..0, inconclusive);
-        notes.extend(self.undecided().filter(|_| verdict == Verdict::Pass));
         let as_expected = match &header.expect {
             Expectation::None => true,
             Expectation::Pass => shown.is_none(),
@@ -181,11 +185,8 @@ impl Loaded<'_> {
             let only = doubts.pop_first().filter(|_| doubts.is_empty() && !replay.ended_early);
             return Some(only.map_or(why, |(doubt, _)| format!("inconclusive: {doubt}")));
         }
-        if self.run.about().tally.undecided.iter().any(|(name, count)| *name == "node-settles" && *count > 0)
-        {
-            return Some(
-                "inconclusive: a program was too busy or printed too much; `--log` says which".to_owned(),
-            );
+        if let Some(why) = self.undecided() {
+            return Some(why);
         }
         let is_of_servers = self.target.is_of_servers();
         if is_of_servers

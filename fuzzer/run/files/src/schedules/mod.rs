@@ -177,7 +177,7 @@ pub fn parse_of<'a>(
     target: &'a Target,
     spec: Option<Spec>,
 ) -> Result<Loaded<'a>, Error> {
-    parse(shown, bytes, spec, |name| check_target(name, target).map(|()| target))
+    parse_described(shown, bytes, target, spec, None)
 }
 
 /// The header of a schedule as it is written, if it can be read. Its settings may be those of an earlier
@@ -222,6 +222,18 @@ pub fn parse<'a>(
     find: impl FnOnce(&str) -> Result<&'a Target, Error>,
 ) -> Result<Loaded<'a>, Error> {
     parse_with(shown, bytes, spec, None, find)
+}
+
+/// Like [`parse_of`], for the campaign that `misrule.toml` describes.
+pub fn parse_described<'a>(
+    shown: String,
+    bytes: &[u8],
+    target: &'a Target,
+    spec: Option<Spec>,
+    described: Option<&Described>,
+) -> Result<Loaded<'a>, Error> {
+    let replaced = described.map(Replaced::of_project);
+    parse_with(shown, bytes, spec, replaced.as_ref(), |name| check_target(name, target).map(|()| target))
 }
 
 /// Like [`parse`], with settings that replace those of the header.

@@ -7,7 +7,7 @@ use misrule_host::toml_file;
 
 /// The keys that every experiment uses, and those that change neither what a campaign searches nor how. A key
 /// that `fuzz` gains later is not here, and so gets a warning.
-const SILENT: [&str; 28] = [
+const SILENT: [&str; 29] = [
     "target",
     "set",
     "contract",
@@ -29,6 +29,7 @@ const SILENT: [&str; 28] = [
     "json",
     "quiet",
     "strict",
+    "waive",
     "allow-known",
     "against",
     "junit",

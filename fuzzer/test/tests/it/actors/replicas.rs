@@ -73,9 +73,9 @@ fn a_sound_register_passes_and_its_replicas_were_compared() {
 }
 
 #[test]
-fn a_convergence_that_compares_nothing_is_no_strict_pass() {
+fn a_convergence_that_compares_nothing_is_no_pass() {
     let target = registers().converges("never", |_| None::<u8>, |node| node.value.clone());
-    let result = campaign(with_flaw(target, "none")).steps(10_000).strict().run();
+    let result = campaign(with_flaw(target, "none")).steps(10_000).run();
     assert!(result.to_string().contains("the goal `never-compared` was never reached"), "{result}");
     assert!(std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| result.assert_ok())).is_err());
 }

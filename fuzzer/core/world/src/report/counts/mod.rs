@@ -46,6 +46,14 @@ pub struct Tally {
     pub repeats: Repeats,
     /// The counts of the target's specification, if it has one.
     pub spec: Option<SpecCounts>,
+    /// For each operation, the calls of clients.
+    #[doc(hidden)]
+    #[serde(deserialize_with = "names::counts")]
+    pub asked: Vec<(&'static str, u64)>,
+    /// For each operation, the calls that were answered and did not fail.
+    #[doc(hidden)]
+    #[serde(deserialize_with = "names::counts")]
+    pub served: Vec<(&'static str, u64)>,
     /// The requests and messages of processes.
     #[doc(hidden)]
     pub traffic: Traffic,
@@ -89,6 +97,8 @@ impl Tally {
         self.repeats.steps += other.repeats.steps;
         self.repeats.same += other.repeats.same;
         other.spec.iter().for_each(|counts| self.add_spec(counts));
+        Combine::Sum.list(&mut self.asked, &other.asked);
+        Combine::Sum.list(&mut self.served, &other.served);
         self.traffic.add(&other.traffic);
         self.servers.combine(&other.servers, Combine::Sum);
         self.service.add(&other.service);
@@ -111,6 +121,8 @@ impl Tally {
         if let (Some(now), Some(before)) = (&mut self.spec, &earlier.spec) {
             *now = now.since(before);
         }
+        Combine::Increase.list(&mut self.asked, &earlier.asked);
+        Combine::Increase.list(&mut self.served, &earlier.served);
         self.traffic = self.traffic.since(&earlier.traffic);
         self.servers.combine(&earlier.servers, Combine::Increase);
         self.service.combine(&earlier.service, Combine::Increase);

@@ -30,6 +30,16 @@ pub struct ServerCounts {
     pub to_check: u64,
     /// Those of them in which these have checked something.
     pub checked: u64,
+    /// For each role of an application without a client of its own, the executions that had it.
+    pub apps: BTreeMap<String, u64>,
+    /// For each such role, how often one of its nodes has begun to send data or to accept connections.
+    pub active_apps: BTreeMap<String, u64>,
+    /// For each role of an application, how often it listened at a port when the user's tests passed.
+    pub listening_apps: BTreeMap<String, u64>,
+    /// The connections that applications have accepted.
+    pub accepted_by_apps: u64,
+    /// How often applications have exited by themselves, by their role, their status and their log's reason.
+    pub app_exits: BTreeMap<String, u64>,
     /// What has gone wrong before any fault, and how often.
     pub errors_without_fault: BTreeMap<String, u64>,
     /// The liveness phases whose verdict has had to wait for an overtime.
@@ -53,6 +63,11 @@ impl ServerCounts {
         how.map(&mut self.stayed_out, &other.stayed_out);
         how.map(&mut self.doubts, &other.doubts);
         how.map(&mut self.errors_without_fault, &other.errors_without_fault);
+        how.map(&mut self.apps, &other.apps);
+        how.map(&mut self.active_apps, &other.active_apps);
+        how.map(&mut self.listening_apps, &other.listening_apps);
+        how.map(&mut self.app_exits, &other.app_exits);
+        how.number(&mut self.accepted_by_apps, other.accepted_by_apps);
         how.number(&mut self.overtimes_begun, other.overtimes_begun);
         how.number(&mut self.overtimes_ended, other.overtimes_ended);
         how.number(&mut self.passed_after_skips, other.passed_after_skips);

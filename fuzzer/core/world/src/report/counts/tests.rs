@@ -28,6 +28,11 @@ fn counts(times: u64) -> Tally {
         overtimes_ended: 28 * times,
         passed_after_skips: 29 * times,
         errors_without_fault: [("exit".to_owned(), 24 * times)].into(),
+        apps: [("api".to_owned(), 38 * times)].into(),
+        active_apps: [("api".to_owned(), 39 * times)].into(),
+        listening_apps: [("api".to_owned(), 40 * times)].into(),
+        accepted_by_apps: 41 * times,
+        app_exits: [("api ended".to_owned(), 42 * times)].into(),
         outboxes: 25 * times,
         outbox_writes: 26 * times,
     };
@@ -49,7 +54,9 @@ fn counts(times: u64) -> Tally {
         out_of_bounds: vec![("too many candidates", 36 * times)],
     };
     let transitions = vec![("Vote", 37 * times)];
-    Tally { transitions, spec: Some(spec), traffic, servers, service, ..Tally::default() }
+    let asked = vec![("read", 43 * times)];
+    let served = vec![("read", 44 * times)];
+    Tally { transitions, asked, served, spec: Some(spec), traffic, servers, service, ..Tally::default() }
 }
 
 #[test]

@@ -6,6 +6,7 @@
 use super::Environment;
 use crate::adapter::context::CallState;
 use crate::adapter::system::Input;
+use crate::report::counts::Tally;
 use crate::scenario::marks;
 use crate::schedule::choice::NO_CLIENT;
 use crate::schedule::vocabulary::Vocabulary;
@@ -31,6 +32,8 @@ pub(crate) struct Clients {
     pub(crate) events: Vec<ClientEvent>,
     /// Counted over all executions.
     pub(super) counts: CallCounts,
+    /// For each operation, how many calls of all executions were asked, and how many served.
+    by_operation: Vec<[u64; 2]>,
 }
 
 const CHECKED: &str = "the choice was checked";
@@ -42,6 +45,15 @@ impl Clients {
             number: 0,
             events: Vec::new(),
             counts: CallCounts::default(),
+            by_operation: vec![[0; 2]; vocabulary.operations.len()],
+        }
+    }
+
+    /// Adds the counts of the operations that clients have called.
+    pub(super) fn add_to(&self, tally: &mut Tally, vocabulary: &Vocabulary) {
+        for (operation, &[asked, served]) in vocabulary.operations.iter().zip(&self.by_operation) {
+            tally.asked.extend((asked > 0).then_some((operation.name, asked)));
+            tally.served.extend((served > 0).then_some((operation.name, served)));
         }
     }
 
@@ -91,6 +103,7 @@ impl Environment {
         self.clients.open[usize::from(client)] = Some(Open { call, operation, argument });
         self.enabled.asked(client);
         self.clients.counts.asked += 1;
+        self.clients.by_operation[usize::from(operation)][0] += 1;
         self.clients.events.push(ClientEvent::Asked { call, node, operation, argument });
         if self.watch.trace {
             self.trace_effect(format!("{call} asked"));
@@ -150,6 +163,7 @@ impl Environment {
         self.current_step.refused |= is_refusal;
         self.clients.counts.answered += 1;
         self.clients.counts.failed += u64::from(is_refusal);
+        self.clients.by_operation[usize::from(open.operation)][1] += u64::from(!is_refusal);
         self.clients.events.push(ClientEvent::Answered { call, answer });
         true
     }

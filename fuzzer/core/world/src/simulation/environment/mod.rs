@@ -339,6 +339,7 @@ impl Environment {
     /// Adds the world's own counts to those of the checker and the model.
     pub(crate) fn about(&self, mut tally: Tally) -> About<'_> {
         self.goals.add_to(&mut tally.sometimes);
+        self.clients.add_to(&mut tally, &self.vocabulary);
         if self.ended_full > 0 {
             tally.undecided.push((Budget::DiskBytes.property(), self.ended_full));
         }

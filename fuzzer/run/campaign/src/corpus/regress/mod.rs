@@ -10,6 +10,7 @@ pub(crate) use schedule::{drop_states, make_guard};
 
 use super::job::Job;
 use crate::options::Limits;
+use misrule_files::bugs;
 use misrule_files::listing::any_below;
 use misrule_files::schedules;
 use misrule_files::spec::Spec;
@@ -118,8 +119,12 @@ pub fn repair_all(
 }
 
 /// All schedules in these directories, at any depth, in the order of names. It is an error if there is none.
+/// A schedule that a bug lists counts even if it is missing, so that its test fails.
 pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
-    let found = any_below(session, folders)?;
+    let mut found = any_below(session, folders)?;
+    found.extend(bugs::missing_below(session, folders)?);
+    found.sort();
+    found.dedup();
     if found.is_empty() {
         let folders: Vec<String> = folders.iter().map(|folder| folder.display().to_string()).collect();
         let text = format!(

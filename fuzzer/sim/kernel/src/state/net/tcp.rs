@@ -43,6 +43,11 @@ impl State {
         self.net.get(id).is_ok_and(|socket| matches!(socket.role, Role::Listening(_)))
     }
 
+    /// Whether any socket listens.
+    pub fn has_listener(&self) -> bool {
+        self.net.sockets.iter().any(|(_, socket)| matches!(socket.role, Role::Listening(_)))
+    }
+
     /// Resets the connections that nobody has accepted.
     pub(super) fn stop_listening(&mut self, id: SocketId) -> Result<()> {
         let role = &mut self.net.get(id)?.role;

@@ -1,9 +1,10 @@
-//! Warnings about names of `--until` that may never stop a campaign.
+//! The names of `--until` that may never stop a campaign.
 
 use crate::goals;
 use crate::options::failure_names::{declares_all, has_own_properties, known, unknown};
 use crate::options::vary;
 use crate::plan::Plan;
+use crate::verdict::Obligation;
 use misrule_engine::{Combination, PROPERTIES, Source};
 use misrule_files::failures::Saved;
 use misrule_models::has_model_lens;
@@ -63,10 +64,14 @@ fn in_code(plan: &Plan<'_>) -> Vec<String> {
     goals::invariants(&plan.attached).into_iter().chain(plan.options.goal.clone()).collect()
 }
 
-/// Warnings about names that may never stop the campaign, which has found these failures so far.
-pub(crate) fn warnings(plan: &Plan<'_>, saved: &[Saved]) -> Vec<String> {
-    let unreachable = plan.options.until.iter().filter_map(|name| never_stops(plan, name));
-    unreachable.chain(unconfirmed(plan, saved)).collect()
+/// The names that may never stop the campaign, which has found these failures so far. Nothing has checked a
+/// name that cannot. An undeclared one may still be right.
+pub(crate) fn obligations(plan: &Plan<'_>, saved: &[Saved]) -> Vec<Obligation> {
+    let unchecked =
+        |name: &String| Some(Obligation::unmet(format!("until:{name}"), never_stops(plan, name)?));
+    let undeclared =
+        unconfirmed(plan, saved).into_iter().map(|lack| Obligation::unmet("until", lack).unasked());
+    plan.options.until.iter().filter_map(unchecked).chain(undeclared).collect()
 }
 
 /// Warnings about names that the target does not declare, and that none of these failures has.
