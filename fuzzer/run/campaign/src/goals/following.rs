@@ -118,8 +118,8 @@ fn model_fields(asked: &Options, target: &Target, setup: &Setup) -> Result<Vec<S
     Ok(fields)
 }
 
-/// Why a campaign without a failure is no pass, although it has come to the counterexample's last state. Each
-/// file counts as a counterexample, since TLC's JSON and ITF cannot name a property.
+/// Why a campaign without a failure is no pass, although it has come to the counterexample's last state. A
+/// file counts as a counterexample unless it says otherwise, since TLC's JSON and ITF cannot name a property.
 pub(crate) fn unreproduced(reading: &Reading, scenario: &Scenario, staged: &Staged) -> Option<String> {
     if staged.completed == 0 {
         return None;
@@ -128,6 +128,9 @@ pub(crate) fn unreproduced(reading: &Reading, scenario: &Scenario, staged: &Stag
         let text =
             "the code has come to the counterexample's last state only by skipping one, and nothing failed";
         return Some(text.to_owned());
+    }
+    if reading.is_sound {
+        return None;
     }
     let of = reading.property.as_ref().map_or_default(|name| format!(" of {name}"));
     Some(format!(

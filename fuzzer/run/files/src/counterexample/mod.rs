@@ -58,6 +58,8 @@ pub struct Followed {
 pub struct Reading {
     /// The violated property, if the file names it.
     pub property: Option<String>,
+    /// Whether the file says that it violates nothing, so that it is no counterexample.
+    pub is_sound: bool,
     /// How many steps the behavior has.
     pub steps: usize,
     /// The variables, operators or fields that are compared.
@@ -90,6 +92,7 @@ impl Counterexample {
         };
         let mut reading = Reading {
             property: behavior.property.clone(),
+            is_sound: behavior.is_sound,
             steps: behavior.states.len() - 1,
             notes: behavior.notes.clone(),
             ..Reading::default()

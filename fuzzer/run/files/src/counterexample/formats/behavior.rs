@@ -114,6 +114,8 @@ pub struct Behavior {
     pub notation: Notation,
     /// The violated property, if the file names it.
     pub property: Option<String>,
+    /// Whether the file says that it violates nothing.
+    pub is_sound: bool,
     /// The initial state and at least one more.
     pub states: Vec<State>,
     /// What the user should know about how the file was read.
@@ -122,7 +124,7 @@ pub struct Behavior {
 
 impl Behavior {
     pub(super) fn new(language: Option<Language>, notation: Notation) -> Self {
-        Self { language, notation, property: None, states: Vec::new(), notes: Vec::new() }
+        Self { language, notation, property: None, is_sound: false, states: Vec::new(), notes: Vec::new() }
     }
 
     /// Whether the file shows states, and not only actions.

@@ -8,6 +8,12 @@ const ACTION_TAKEN: &str = "mbt::actionTaken";
 
 pub(super) fn read(trace: &Object<'_>) -> Result<Behavior, Problem> {
     let mut behavior = Behavior::new(Some(Language::Tla), Notation::Itf);
+    // Quint writes this for a run that has met no violation.
+    if let Some(meta) = trace.get("#meta")
+        && let Some(status) = meta.object()?.get("status")
+    {
+        behavior.is_sound = status.string()? == "ok";
+    }
     for values in trace.need("states")?.items()? {
         let mut state = state(&values.object()?)?;
         if behavior.states.is_empty() {

@@ -138,6 +138,15 @@ fn earlier_releases_printed_only_actions() {
 }
 
 #[test]
+fn only_a_trace_that_is_marked_as_ok_is_no_counterexample() {
+    for (meta, is_sound) in [("", false), (r#""status": "violation""#, false), (r#""status": "ok""#, true)] {
+        let trace =
+            format!(r##"{{"#meta": {{{meta}}}, "vars": ["x"], "states": [{{"x": 0}}, {{"x": 1}}]}}"##);
+        assert_eq!(read(&trace).unwrap().is_sound, is_sound, "{meta}");
+    }
+}
+
+#[test]
 fn itf_names_actions_in_a_variable() {
     let behavior = read(ITF).unwrap();
     assert_eq!((actions(&behavior), behavior.notes.len()), (vec!["grow"], 1));
