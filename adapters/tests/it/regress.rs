@@ -21,6 +21,18 @@ pub(crate) fn misbehaving(misdeed: &str, expect: &str) -> String {
 }
 
 #[test]
+fn an_update_that_cannot_be_written_is_an_error_and_costs_no_schedule() {
+    let folder = Folder::new("regress-full");
+    let schedule = "misrule schedule 7\ntarget canary-passes 0.1.0\ncontract reorder\nseed 1\n\
+                    expect fail no-panic 0123456789abcdef\n\ntimer 2 resend\n";
+    folder.write("fixed.schedule", schedule);
+    let output =
+        folder.shell("trap '' XFSZ; ulimit -f 0; exec \"$0\" regress fixed.schedule --update --workers 0");
+    assert!(output.status.code() == Some(74) && text(&output.stdout).contains("unwritten=1"), "{output:?}");
+    assert_eq!(folder.read("fixed.schedule"), schedule);
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_schedule_that_kills_its_process_is_one_result() {
     let folder = Folder::new("regress");

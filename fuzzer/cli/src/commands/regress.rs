@@ -2,7 +2,7 @@
 
 use super::{SpecFlags, write_json};
 use crate::clock::{Stopwatch, today};
-use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
+use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN, UNWRITTEN};
 use crate::server_tests::tests_of;
 use crate::session::Session;
 use crate::{interrupt, numbers};
@@ -74,11 +74,11 @@ pub(super) struct Arguments {
     /// Print one JSON object
     ///
     /// `outcome` is `fails-as-recorded`, `passes-as-recorded`, `passes-now`, `updated`, `repairable`,
-    /// `repaired`, `fails-otherwise`, `drifted`, `diverged` (another trace hash), `unknown`, `unreadable` or
-    /// `skipped`. `diff` is the repair, as a unified diff. For a server, `campaign` is its name in
-    /// misrule.toml, or null if the recorded commands ran; `neighbors` counts the variants that ran; and
-    /// `saved` is a schedule of the execution that failed. `bugs` has a sentence on each bug that was closed,
-    /// or that `--fixed` could not close.
+    /// `repaired`, `fails-otherwise`, `drifted`, `diverged` (another trace hash), `unknown`, `unreadable`,
+    /// `unwritten` or `skipped`. `diff` is the repair, as a unified diff. For a server, `campaign` is its
+    /// name in misrule.toml, or null if the recorded commands ran; `neighbors` counts the variants that ran;
+    /// and `saved` is a schedule of the execution that failed. `bugs` has a sentence on each bug that was
+    /// closed, or that `--fixed` could not close.
     #[arg(long)]
     json: bool,
 }
@@ -147,7 +147,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Ok(INTERRUPTED);
     }
     let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
-    Ok([INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(if is_gone { OK } else { FOUND }))
+    Ok([UNWRITTEN, INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(if is_gone {
+        OK
+    } else {
+        FOUND
+    }))
 }
 
 /// The schedules below a directory, and their bugs. Warns of what will not be replayed.

@@ -144,7 +144,7 @@ pub struct Options {
     #[cfg_attr(feature = "clap", arg(long, value_name = "BASE", help_heading = "Output"))]
     pub against: Option<String>,
     /// At the end, delete all but the newest N runs of this campaign in runs/TARGET. A run keeps its reports
-    /// if no later one has its new failures
+    /// if it has a file of yours, or a failure that no known bug excuses and no later run repeats exactly
     #[cfg_attr(feature = "clap", arg(long, value_name = "N", help_heading = "Output"))]
     #[cfg_attr(feature = "clap", arg(value_parser = RangedU64ValueParser::<usize>::from(1..)))]
     #[serde(skip)]

@@ -1,7 +1,7 @@
 //! The results of `regress` as JUnit XML.
 
 use super::schedule::{Outcome, Tested};
-use misrule_host::exit::{INPUT, OK};
+use misrule_host::exit::{INPUT, OK, UNWRITTEN};
 use misrule_host::files::quoted;
 use misrule_report::junit::{Case, End, Problem, document};
 use std::path::Path;
@@ -15,7 +15,7 @@ pub fn junit(tested: &[Tested], program: &str) -> String {
         let end = match code {
             _ if *outcome == Outcome::Skipped => End::Skipped(text.clone()),
             OK => End::Passed,
-            INPUT => End::Error(problem),
+            INPUT | UNWRITTEN => End::Error(problem),
             _ => End::Failure(problem),
         };
         let path = Path::new(file);

@@ -4,7 +4,6 @@ use super::Outcome;
 use super::comments::replace_steps;
 use super::states::{States, record_states};
 use misrule_files::schedules::{Checked, Loaded};
-use misrule_host::files::rewrite;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
 use misrule_world::Expectation;
@@ -22,9 +21,9 @@ pub(super) fn guard(
     let header = &mut loaded.file.header;
     header.expect = Expectation::Pass;
     loaded.target.version.clone_into(&mut header.version);
-    match rewrite(&session.at(path), &loaded.text_in_place()) {
+    match loaded.rewrite(session, path) {
         Ok(()) => (Outcome::Updated, format!("{}: passes now, and is rewritten as a guard", loaded.path)),
-        Err(error) => (Outcome::PassesNow, format!("{}: passes now, but {error}", loaded.path)),
+        Err(error) => (Outcome::Unwritten, format!("{}: passes now, but {error}", loaded.path)),
     }
 }
 

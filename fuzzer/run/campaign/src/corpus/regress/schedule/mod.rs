@@ -26,8 +26,8 @@ use misrule_files::schedules::{self, Checked, Loaded, Verdict};
 use misrule_files::shown;
 use misrule_files::spec::Spec;
 use misrule_host::clock::Stopwatch;
-use misrule_host::exit::{DIVERGED, Error, FOUND, INPUT, OK, UNKNOWN};
-use misrule_host::files::{read, rewrite};
+use misrule_host::exit::{DIVERGED, Error, FOUND, INPUT, OK, UNKNOWN, UNWRITTEN};
+use misrule_host::files::read;
 use misrule_host::session::Session;
 use misrule_world::{Expectation, Violation};
 use scenario::Staging;
@@ -60,6 +60,8 @@ pub enum Outcome {
     Unknown,
     /// The file cannot be parsed or replayed.
     Unreadable,
+    /// The file was to be updated, and cannot be written.
+    Unwritten,
     /// This build lacks its target, and a file `OPTIONAL` in its directory allows that.
     Skipped,
 }
@@ -79,6 +81,7 @@ impl Outcome {
             Self::Diverged => ("diverged", DIVERGED),
             Self::Unknown => ("unknown", UNKNOWN),
             Self::Unreadable => ("unreadable", INPUT),
+            Self::Unwritten => ("unwritten", UNWRITTEN),
             Self::Skipped => ("skipped", OK),
         }
     }
@@ -214,10 +217,10 @@ fn conclude(
             loaded.record_trace(&checked.replay);
             loaded.target.version.clone_into(&mut loaded.file.header.version);
         }
-        notes.push(match rewrite(&session.at(path), &loaded.text_in_place()) {
+        notes.push(match loaded.rewrite(session, path) {
             Ok(()) if lacks_trace => "it behaves as recorded, and is rewritten for this release".to_owned(),
             Ok(()) => "the header has the new hash now".to_owned(),
-            Err(error) => error.to_string(),
+            Err(error) => return (Outcome::Unwritten, format!("{}: {error}", loaded.path)),
         });
     } else if loaded.has_spec_changed() {
         notes.push("it behaves as recorded, and --update records the new hash".to_owned());

@@ -10,7 +10,7 @@ use misrule_engine::{Fingerprint, Script};
 use misrule_files::schedules::{self, Loaded, Verdict};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
-use misrule_host::files::{read, rewrite};
+use misrule_host::files::read;
 use misrule_host::session::Session;
 use misrule_world::{Choice, Expectation, Vocabulary};
 use serde::{Deserialize, Serialize};
@@ -194,7 +194,7 @@ impl FileRepair<'_, '_> {
 
     /// Replaces the file, or the one that it links to.
     fn write(&self) -> Result<(), Error> {
-        rewrite(&self.session.at(self.path), &self.loaded.text_in_place())
+        self.loaded.rewrite(self.session, self.path)
     }
 
     /// The choices of the file, with those that its tail draws now.
@@ -224,11 +224,11 @@ impl FileRepair<'_, '_> {
             let replay = self.loaded.replay(false, &mut |_, _| {}).replay;
             self.loaded.record_trace(&replay);
         }
-        let message = match self.write() {
-            Ok(()) => "its states are recorded now".to_owned(),
-            Err(error) => error.to_string(),
+        let (outcome, message) = match self.write() {
+            Ok(()) => (Outcome::Passes, "its states are recorded now".to_owned()),
+            Err(error) => (Outcome::Unwritten, error.to_string()),
         };
-        Some(self.result(Outcome::Passes, format!("{}: {message}", self.loaded.path)))
+        Some(self.result(outcome, format!("{}: {message}", self.loaded.path)))
     }
 
     fn result(&self, outcome: Outcome, text: String) -> Tested {
@@ -286,7 +286,7 @@ impl FileRepair<'_, '_> {
         let path = &self.loaded.path;
         let (outcome, next) = match self.how.update.then(|| self.write()) {
             Some(Ok(())) => (Outcome::Repaired, "the file has it now".to_owned()),
-            Some(Err(error)) => (Outcome::Repairable, error.to_string()),
+            Some(Err(error)) => (Outcome::Unwritten, error.to_string()),
             None => (Outcome::Repairable, "--update writes it".to_owned()),
         };
         Tested { diff: Some(diff), ..self.result(outcome, format!("{path}: {what}; {next}")) }

@@ -18,7 +18,7 @@ use misrule_files::schedules::{self, Loaded, noted};
 use misrule_files::spec::Spec;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
-use misrule_host::files::{quoted, rewrite};
+use misrule_host::files::quoted;
 use misrule_host::project;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
@@ -251,7 +251,7 @@ impl Staging<'_, '_> {
             loaded.file.header.expect = schedules::expects(&violation.property, Fingerprint::of(violation));
         }
         loaded.record_trace(&replay);
-        rewrite(&self.session.at(self.path), &loaded.text_in_place())
+        loaded.rewrite(self.session, self.path)
     }
 }
 

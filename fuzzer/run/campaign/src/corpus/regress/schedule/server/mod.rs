@@ -14,7 +14,7 @@ use misrule_engine::Fingerprint;
 use misrule_files::described::Described;
 use misrule_files::schedules::{self, Loaded};
 use misrule_host::exit::Error;
-use misrule_host::files::{quoted, rewrite, write};
+use misrule_host::files::{quoted, write};
 use misrule_host::project::FILE;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
@@ -218,7 +218,7 @@ impl Testing<'_, '_> {
             let loaded = &mut *self.loaded;
             let replay = loaded.replay(false, &mut |_, _| (self.alive)()).evaluated()?.replay;
             loaded.record_trace(&replay);
-            rewrite(&self.session.at(self.path), &loaded.text_in_place())?;
+            loaded.rewrite(self.session, self.path)?;
         }
         let spec = self.loaded.spec_note().map_or_default(|note| format!("; {note}"));
         Ok((outcome, format!("{}: {text}{spec}", self.loaded.path)))
