@@ -165,8 +165,8 @@ fn a_request_that_never_succeeds_prevents_a_pass() {
 fn no_way_to_check_nothing_passes() {
     for (refused, flags, unmet) in [
         ("", "", None),
-        ("read", "", Some("request:read")),
-        ("write", "", Some("request:write")),
+        ("read", "", Some("request:get")),
+        ("write", "", Some("request:put")),
         ("cas", "", Some("request:cas")),
         ("read write cas", "", Some("requests")),
         ("", "--faults crash=80", Some("fault:crash")),

@@ -67,7 +67,7 @@ fn no_way_to_check_nothing_passes_on_an_application() {
     let mut alone =
         application("", "db").with("nodes", &1).with("node", &"sleep infinity").with("tests", &"true");
     alone.settings.remove("roles");
-    lacks(&alone, "--faults none", "tests");
+    lacks(&alone.with("kind", &"app"), "--faults none", "tests");
 }
 
 #[test]

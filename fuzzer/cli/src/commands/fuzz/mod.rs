@@ -18,9 +18,9 @@ use std::path::PathBuf;
 
 /// Searches schedules for one that breaks the target, and minimizes what it finds
 ///
-/// First replays the schedules in corpus/TARGET. Failures recorded there are marked as known; any other is new,
-/// and one that is gone gives exit code 3. Only `regress` reports schedules that have drifted.
-/// Without a budget the campaign runs until a failure or Ctrl-C.
+/// First replays the schedules in corpus/TARGET. Failures recorded there are marked as known; any other is
+/// new, and one that is gone gives exit code 3. Only `regress` reports schedules that have drifted. Without a
+/// budget the campaign runs until a failure or Ctrl-C.
 #[derive(Debug, Args)]
 // Each flag needs a heading. `help::COMMON_OF_FUZZ` names those that `-h` shows.
 #[command(after_long_help = "Examples:\n  misrule fuzz omnipaxos\n  \
@@ -55,10 +55,10 @@ pub(super) struct Arguments {
     junit: Option<PathBuf>,
     /// Print one JSON object
     ///
-    /// `verdict` is `pass`, `fail`, `changed` (a kept failure is gone), `unknown` or `interrupted`. Each of the
-    /// `obligations` has a `name`, the `count` of its checks out `of` its chances, a `message` if something is
-    /// wrong, and a `state`: `met`, `untried` (too few chances), `weak` (a warning), `unmet` or `waived`.
-    /// `exits` counts how applications have ended.
+    /// `verdict` is `pass`, `fail`, `changed` (a kept failure is gone), `unknown` or `interrupted`. Each of
+    /// the `obligations` has a `name`, the `count` of its checks out `of` its chances, a `message` if
+    /// something is wrong, and a `state`: `met`, `untried` (too few chances), `weak` (a warning), `unmet` or
+    /// `waived`. `exits` counts how applications have ended.
     ///
     /// `coverage` has samples of executions, steps, seconds and coverage points. `mutators` has each one's
     /// `executions`, `steps`, `new_cells` and `failures`. `sometimes` counts executions per goal, `unreached`

@@ -215,8 +215,8 @@ impl Campaign {
         self
     }
 
-    /// Lets the campaign pass although this obligation is not met, such as `"request:cas"`. A campaign that is
-    /// inconclusive names it. Can be repeated.
+    /// Lets the campaign pass although this obligation is not met, such as `"request:cas"`. A campaign that
+    /// is inconclusive names it. Can be repeated.
     pub fn waive(mut self, name: &str) -> Self {
         self.options.waive.push(name.to_owned());
         self

@@ -60,8 +60,8 @@ pub(super) fn uncompared(plan: &Plan<'_>, outcome: &Outcome, saved: &[Saved]) ->
     const NAME: &str = "base";
     let is_unsure = |it: &&Failure| !it.known && !it.minimal && it.base == Some(OnBase::FailsOtherwise);
     let unsure = outcome.failures.iter().filter(is_unsure).count();
-    let lack = "no new failure is minimal, and the base fails in another way on each, so they may be old; give \
-        the campaign more time to minimize them";
+    let lack = "no new failure is minimal, and the base fails in another way on each, so they may be old; \
+        give the campaign more time to minimize them";
     let is_waived = plan.options.waive.iter().any(|name| name == NAME);
     (unsure > 0 && unsure == new_failures(outcome, saved) && !is_waived)
         .then(|| Obligation::unmet(NAME, lack))

@@ -33,8 +33,8 @@ fn count_of(counts: &BTreeMap<String, u64>, name: &str) -> u64 {
 }
 
 fn undecided_failures(counts: &ServerCounts, summary: &Summary) -> Option<Obligation> {
-    let lack = "the campaign ended before an execution that seemed to fail was confirmed; `fuzz --resume` with \
-        more time decides it";
+    let lack = "the campaign ended before an execution that seemed to fail was confirmed; `fuzz --resume` \
+        with more time decides it";
     let is_open = counts.overtimes_begun > counts.overtimes_ended || summary.snapshots.unconfirmed > 0;
     is_open.then(|| Obligation::unmet("confirmation", lack))
 }
@@ -75,14 +75,15 @@ fn own_checks(counts: &ServerCounts, plan: &Plan<'_>) -> Option<Obligation> {
 fn applications(counts: &ServerCounts) -> Vec<Obligation> {
     let role = |(name, executions): (&String, &u64)| {
         let lack = format!(
-            "the application `{name}` never sent data or accepted a connection; check that its command starts it"
+            "the application `{name}` never sent data or accepted a connection; check that its command \
+             starts it"
         );
         Obligation::new(format!("app:{name}"), count_of(&counts.active_apps, name), *executions, lack)
     };
     let listening: Vec<&str> = counts.listening_apps.keys().map(String::as_str).collect();
     let lack = format!(
-        "nothing ever connected to the application `{}`; tests that load its code, as with a framework's test \
-         client, meet none of its faults",
+        "nothing ever connected to the application `{}`; tests that load its code, as with a framework's \
+         test client, meet none of its faults",
         listening.join("` or `")
     );
     let asked = Obligation::new("app-connections", counts.accepted_by_apps, counts.accepted_by_apps, lack);
@@ -104,8 +105,8 @@ fn patterns(counts: &ServerCounts) -> impl Iterator<Item = Obligation> {
 }
 
 fn assertions(counts: &ServerCounts) -> Option<Obligation> {
-    let lack = "a server opened the file for assertions but never wrote to it, so none of them was checked; its \
-        SDK may not flush";
+    let lack = "a server opened the file for assertions but never wrote to it, so none of them was checked; \
+        its SDK may not flush";
     (counts.outboxes > 0).then(|| Obligation::new("assertions", counts.outbox_writes, counts.outboxes, lack))
 }
 
@@ -118,8 +119,8 @@ fn warnings(counts: &ServerCounts, summary: &Summary) -> Vec<Obligation> {
     }));
     let phases = summary.recovery.executions;
     let lack = format!(
-        "in {}, missing data came only after all clocks had skipped ahead; a skip also ends the leases of live \
-         workers, so that may hide a loss",
+        "in {}, missing data came only after all clocks had skipped ahead; a skip also ends the leases of \
+         live workers, so that may hide a loss",
         counted(counts.passed_after_skips, "liveness phase")
     );
     let in_time = phases.saturating_sub(counts.passed_after_skips);

@@ -127,12 +127,13 @@ pub struct Options {
     #[cfg_attr(feature = "clap", arg(default_value = "on"))]
     #[cfg_attr(feature = "clap", arg(value_parser = one_of(&SnapshotUse::ALL), ignore_case = true))]
     pub snapshots: SnapshotUse,
-    /// Pass although this obligation is not met, e.g. `request:cas`; an inconclusive campaign names it. Can be
-    /// repeated
+    /// Pass although this obligation is not met, e.g. `request:cas`; an inconclusive campaign names it. Can
+    /// be repeated
     #[cfg_attr(feature = "clap", arg(long, value_name = "NAME", help_heading = "Output"))]
     #[serde(skip)]
     pub waive: Vec<String>,
-    /// Exit with 2 instead of 0 also if the campaign missed what you did not ask for, e.g. a goal of the model
+    /// Exit with 2 instead of 0 also if the campaign missed what you did not ask for, e.g. a goal of the
+    /// model
     #[cfg_attr(feature = "clap", arg(long, help_heading = "Output"))]
     pub strict: bool,
     /// Exit with 1 only for new failures, not for those that the corpus records

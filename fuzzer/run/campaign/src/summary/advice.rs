@@ -36,8 +36,8 @@ fn skipped_seeds(plan: &Plan<'_>, summary: &Summary) -> Option<String> {
     let replayed = summary.seeds.replayed;
     (replayed < all).then(|| {
         format!(
-            "there was time to replay only {replayed} of the {all} schedules of the coverage corpus; give the \
-             campaign more, or shrink the corpus with `corpus minimize --per-point 1`"
+            "there was time to replay only {replayed} of the {all} schedules of the coverage corpus; give \
+             the campaign more, or shrink the corpus with `corpus minimize --per-point 1`"
         )
     })
 }

@@ -1,5 +1,5 @@
-//! The faults that a campaign has injected, and those that it was allowed to inject but never did. A pass says
-//! nothing about the latter.
+//! The faults that a campaign has injected, and those that it was allowed to inject but never did. A pass
+//! says nothing about the latter.
 
 use crate::options::vary;
 use crate::plan::Plan;
