@@ -28,7 +28,8 @@ pub use misrule_symbols::{Executable, Function, Origin, name_hash};
 pub use orphans::orphans_cpu_time;
 pub use probe::{Failpoint, FailpointEvent, Phase, Probe, Probed, Reached, Recording};
 pub use step::{
-    BYTES_MAX, Cause, End, Identity, Incidents, Inexact, POLL_INTERVAL, Reading, Step, Stepped, Switch,
+    BYTES_MAX, Cause, End, Identity, Incidents, Inexact, POLL_INTERVAL, Reading, Source, Step, Stepped,
+    Switch,
 };
 
 use std::ffi::OsStr;

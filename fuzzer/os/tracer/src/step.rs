@@ -2,6 +2,7 @@
 
 use crate::probe::{Probe, Probed};
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ pub const BYTES_MAX: usize = 64 << 20;
 
 /// What makes one start of a program differ from another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
 pub struct Identity {
     /// Decides its random bytes.
     pub seed: u64,
@@ -20,6 +22,8 @@ pub struct Identity {
     pub number: u32,
     /// Whether its steps list their [calls](Stepped::calls). That is slow.
     pub lists_calls: bool,
+    /// Whether its steps list their [sources](Stepped::sources).
+    pub lists_sources: bool,
     /// Whether polling threads are woken every [`POLL_INTERVAL`], without backoff. A program may measure
     /// time by counting its sleeps.
     pub polls_steadily: bool,
@@ -146,6 +150,16 @@ pub struct Incidents {
     pub stack: Vec<String>,
 }
 
+/// A real file that a process has run or read.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// Its path, without symbolic links.
+    pub path: PathBuf,
+    /// Whether the process does the program's work, unlike a start script: a server's uses the network, and
+    /// any other program's uses its standard input or output.
+    pub is_of_service: bool,
+}
+
 /// The output of a step, and the program's state after it.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
@@ -163,6 +177,9 @@ pub struct Stepped {
     /// A line for each call that the kernel has answered, with its result, if that is
     /// [wanted](Identity::lists_calls).
     pub calls: Vec<String>,
+    /// The files that are new in this step, if they are [wanted](Identity::lists_sources). A file comes again
+    /// once its process turns out to be the service.
+    pub sources: Vec<Source>,
     /// When the next timer expires. That may be in the past.
     pub due: Option<Duration>,
     /// Whether some input is not read yet.

@@ -24,6 +24,9 @@ impl Tracer {
         let tid = thread.tid;
         debug_assert!(thread.is_at_call, "a handler that has made a call answers the thread's own");
         match number(&call) {
+            _ if self.server.is_none() && self.reaches_outside(id) => {
+                self.answer(id, -i64::from(libc::ENETUNREACH));
+            }
             libc::SYS_futex => self.futex(id),
             libc::SYS_read | libc::SYS_readv => self.read(id)?,
             libc::SYS_write | libc::SYS_writev => self.write(id)?,

@@ -40,6 +40,9 @@ impl Tracer {
             let forked = own.child(tid, if is_sibling { own.parent } else { process });
             self.tasks.processes.insert(child, forked);
             self.with_handler(|handler| handler.forked(process, child));
+            if let Some(sources) = &mut self.findings.sources {
+                sources.forked(process, child);
+            }
             process = child;
         }
         let clear_child_tid = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
@@ -76,6 +79,9 @@ impl Tracer {
         // `execve` has closed the descriptors with `O_CLOEXEC`.
         self.close_timer_files(process, |file| std::fs::read_link(tid.path_of(file as u64)).is_err());
         self.with_handler(|handler| handler.loaded(process, Memory(tid)));
+        if let Some(sources) = &mut self.findings.sources {
+            sources.loaded(process, tid);
+        }
         self.notify_change();
         self.install(process)?;
         self.read_executable(process)?;

@@ -86,6 +86,7 @@ impl Tracer {
             output: take(&mut self.streams.written),
             log: take(&mut self.streams.logged),
             calls: self.findings.journal.as_mut().map_or_default(take),
+            sources: self.findings.sources.as_mut().map_or_default(|sources| take(&mut sources.new)),
             due: self.due(),
             probed: self.breakpoints.end_step(),
             has_input: self.streams.has_input(),
@@ -199,6 +200,7 @@ impl Tracer {
             if holds(thread, hold) || !self.count_stop(id, true) {
                 return Ok(());
             }
+            self.note_sources(id);
             if !self.offer(id)? {
                 self.call(id)?;
             }

@@ -7,6 +7,7 @@ use super::descriptors::Descriptors;
 use super::handler::{SyscallHandler, lock};
 use super::pacing::Pacing;
 use super::server_state::{Node, Server};
+use super::sources::Sources;
 use super::streams::Streams;
 use super::sys::{Stop, Tid, fix_addresses, next_stop, withhold_descriptors};
 use super::tasks::{Process, Tasks, first_id};
@@ -47,6 +48,7 @@ pub(super) struct Findings {
     pub(super) inexact: Option<Inexact>,
     /// The calls of this step, if they are wanted.
     pub(super) journal: Option<Vec<String>>,
+    pub(super) sources: Option<Sources>,
 }
 
 impl Findings {
@@ -102,6 +104,7 @@ impl Tracer {
                 has_side_effects: node.is_some(),
                 inexact,
                 journal: identity.lists_calls.then(Vec::new),
+                sources: identity.lists_sources.then(Sources::default),
             },
             breakpoints: Breakpoints { yields_in_spins: identity.yields_in_spins, ..Breakpoints::default() },
             server: node.map(|node| Server::new(node, id)),
