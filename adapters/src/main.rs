@@ -1,4 +1,4 @@
-//! The binary `misrule`: registers the targets of this repository, and does nothing else.
+//! The binary `misrule`: registers the targets of this repository.
 
 use std::process::ExitCode;
 
@@ -25,5 +25,6 @@ fn main() -> ExitCode {
     if let Some(commit) = option_env!("MISRULE_CLONE_COMMIT") {
         misrule_host::build::stamp(commit);
     }
-    misrule::main(targets())
+    // Only this program has the targets whose setting `env` may hold secrets.
+    misrule_host::variables::restart_without_values().unwrap_or_else(|| misrule::main(targets()))
 }

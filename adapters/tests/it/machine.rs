@@ -119,7 +119,7 @@ fn a_start_script_that_waits_for_an_orphan_does_not_hang() {
 #[test]
 fn a_campaign_in_which_every_request_is_refused_is_inconclusive() {
     let folder = Folder::new("refusals");
-    let output = run_after(&folder, "export BROKEN=1", &fuzz(0));
+    let output = run_after(&folder, ":", &(fuzz(0) + " --set env.BROKEN=1"));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(text(&output.stderr).contains("ever succeeded"), "{output:?}");
 }

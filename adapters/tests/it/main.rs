@@ -46,6 +46,7 @@ mod snapshots;
 mod spec_commands;
 mod strategies;
 mod supervisor_log;
+mod surroundings;
 mod tidy;
 mod tla;
 mod tracer;

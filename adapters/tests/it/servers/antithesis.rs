@@ -257,6 +257,21 @@ fn an_eventually_command_kills_the_drivers() {
 
 #[test]
 #[ignore = "slow"]
+fn the_end_of_a_program_may_cut_its_last_message() {
+    let torn = send(r#"{"antithesis_assert": {"mess"#).replace("echo", "printf");
+    checking(&format!("{torn}exit 1")).expect(CHECK, 1, &["commands-succeed"]);
+    for (end, steps, code) in [
+        ("exec sleep 9999", "stop 1; timer 1 1s", 0),
+        ("trap 'exit 0' TERM; sleep 9999", "stop 1; timer 1 1s", 0),
+        ("sleep 2; kill -ABRT $$", "timer 1 3s", 1),
+    ] {
+        let store = checking("true").with("files", &json!({ "run.sh": format!("{torn}echo up; {end}") }));
+        store.with("node", &"sh run.sh").with("ready", &"up").expect(steps, code, &[]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn nonsense_and_a_command_that_cannot_work_are_errors_and_no_failures() {
     for message in ["nonsense", r#"{"antithesis_assert":{}}"#, r#"{"antithesis_assert":"#] {
         checking(&send(message)).expect(CHECK, 65, &["no valid message of an SDK"]);

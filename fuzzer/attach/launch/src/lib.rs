@@ -1,13 +1,21 @@
-//! Parses the command that starts a node, and reads the node's log. Maelstrom programs and servers share this
-//! code.
+//! Parses the command that starts a node, decides what it gets of the user's variables and home directory,
+//! and reads the node's log. Maelstrom programs and servers share this code.
 
 mod exit;
+mod guard;
+mod home;
 mod lines;
 mod program;
+mod sources;
+mod variables;
 
 pub use exit::{describe_exit, excerpt, lacks_a_program};
+pub use guard::{Guard, unwritable};
+pub use home::Home;
 pub use lines::{LINE_MAX, Lines, json_of};
 pub use program::{Program, located};
+pub use sources::{ALL_NODES, report_sources, report_untraced, wants_sources};
+pub use variables::{WithoutSecrets, check_variable, common_variables, with_variables, without_secrets};
 
 /// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its
 /// panic is no failure of the node.

@@ -1,5 +1,6 @@
 //! The command that starts a node.
 
+use crate::variables::common_variables;
 use misrule_world::programs::{ORPHANS_CPU_TIME, search_path};
 use rustix::fs::{Access, access};
 use std::cell::OnceCell;
@@ -11,21 +12,24 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Variables that make nodes behave alike on all machines, unless they are set already.
+/// Variables that make nodes behave alike on all machines.
 const DEFAULT_ENV: [(&str, &str); 7] = [
     // These languages seed the order of their hash maps for each process.
     ("PYTHONHASHSEED", "0"),
     ("PERL_HASH_SEED", "0"),
     ("PERL_PERTURB_KEYS", "0"),
+    // Python would write its caches to the real machine, and the next execution would find them.
+    ("PYTHONDONTWRITEBYTECODE", "1"),
     // A thread for each core makes steps slow. With one alone, Go's handlers wait for a timer while it reads
     // its input.
     ("GOMAXPROCS", "2"),
     ("TOKIO_WORKER_THREADS", "2"),
     // In real time, nothing shows what io_uring waits for.
     ("UV_USE_IO_URING", "0"),
-    // Java names a file in /tmp after its process ID, which nodes of other executions have too.
-    ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"),
 ];
+
+/// Containers often set this variable. A Python program may then work without ever flushing its output.
+const UNBUFFERED: &str = "PYTHONUNBUFFERED";
 
 /// The file extensions of scripts.
 const SCRIPTS: [&str; 9] = [".py", ".js", ".mjs", ".ts", ".rb", ".pl", ".lua", ".php", ".jar"];
@@ -58,8 +62,7 @@ impl Program {
         }
         // A missing script would end each node at once, which looks like a bug in the node.
         let script = words[1..].iter().find(|word| !word.starts_with('-'));
-        let is_script =
-            |word: &&String| !word.contains([' ', ':']) && SCRIPTS.iter().any(|end| word.ends_with(end));
+        let is_script = |word: &&String| !word.contains([' ', ':']) && has_ending_of_script(word);
         if let Some(script) = script.filter(is_script).filter(|word| !is_own(word) && !located(word).exists())
         {
             return Err(format!("there is no file `{script}`"));
@@ -81,14 +84,28 @@ impl Program {
         Ok(Self { words, shim, resolved: OnceCell::new() })
     }
 
-    /// The command that starts the program, under the tracer if `is_traced`.
+    /// The command that starts the program, under the tracer if `is_traced`. It has no home directory yet.
     pub fn command(&self, is_traced: bool) -> Command {
         let resolved = self.resolved.get().map(PathBuf::as_path).zip(self.shim);
         let (program, first) = resolved.unwrap_or((Path::new(&self.words[0]), 1));
         let mut command = if is_traced { misrule_tracer::command(program) } else { Command::new(program) };
         command.args(&self.words[first..]);
-        command.envs(DEFAULT_ENV.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
+        command.env_clear().envs(common_variables()).envs(DEFAULT_ENV);
+        command.envs(std::env::var_os(UNBUFFERED).map(|value| (UNBUFFERED, value)));
         command
+    }
+
+    /// The absolute paths among its words.
+    pub(crate) fn files(&self) -> impl Iterator<Item = &Path> {
+        self.words.iter().map(Path::new).filter(|path| path.is_absolute())
+    }
+
+    /// The program, its interpreter, and the scripts among its arguments.
+    pub(crate) fn code(&self) -> impl Iterator<Item = PathBuf> {
+        let program = executable(&self.words[0]);
+        let of_script = program.as_deref().and_then(interpreter).and_then(|name| executable(&name));
+        let scripts = self.files().filter(|path| has_ending_of_script(&path.to_string_lossy()));
+        program.into_iter().chain(of_script).chain(scripts.map(PathBuf::from))
     }
 
     /// Whether the program or its interpreter is the shim of a version manager, such as pyenv.
@@ -109,6 +126,10 @@ impl Program {
             let _ = self.resolved.set(program.to_owned());
         }
     }
+}
+
+fn has_ending_of_script(word: &str) -> bool {
+    SCRIPTS.iter().any(|end| word.ends_with(end))
 }
 
 /// The file that a word of a command may name: in the project, or in the working directory.

@@ -1,14 +1,13 @@
-//! Starts nodes, each in a folder of its own.
+//! Starts nodes, each with a folder and a home directory of its own.
 
 #![allow(clippy::zero_sized_map_values, reason = "an image is empty only on systems without a tracer")]
 
 use crate::clock::Clock;
-use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, TimeSlice};
-use crate::settings::NODES_MAX;
-use misrule_launch::Program;
+use crate::settings::{self, NODES_MAX};
+use misrule_launch::{Guard, Home, Program, unwritable, wants_sources};
 use misrule_tracer::{Identity, Image};
-use misrule_world::{NodeId, Settings, mix};
+use misrule_world::{NodeId, Settings, SetupError, mix};
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,6 +20,8 @@ pub(crate) struct Launcher {
     restarts: RefCell<BTreeMap<NodeId, u32>>,
     slice: TimeSlice,
     program: Program,
+    variables: Vec<(String, String)>,
+    home: Home,
     /// The fields of the identity that are the same for all starts.
     identity: Identity,
     /// Each node as it was after its last `init`. `None` if nodes are not copied.
@@ -30,14 +31,17 @@ pub(crate) struct Launcher {
 }
 
 impl Launcher {
-    pub(crate) fn new(program: Program, settings: &Settings) -> Self {
+    pub(crate) fn new(settings: &Settings) -> Result<Self, SetupError> {
         let lists_calls = settings.word("calls") == "log";
-        Self {
+        Ok(Self {
             restarts: RefCell::default(),
             slice: TimeSlice::default(),
-            program,
+            program: settings::program(settings.word("node"))?,
+            variables: settings::variables(settings.word("env"))?,
+            home: Home::new(settings.word("home")).map_err(|why| SetupError::of_setting("home", why))?,
             identity: Identity {
                 lists_calls,
+                lists_sources: wants_sources(),
                 // With total availability each request has a deadline, and a node may measure time by
                 // counting its sleeps.
                 polls_steadily: settings.word("availability") == "total",
@@ -45,7 +49,7 @@ impl Launcher {
             },
             images: RefCell::new((settings.word("start") == "copy").then(BTreeMap::new)),
             guard: OnceCell::new(),
-        }
+        })
     }
 
     /// Starts a process for the node: in its old folder after a restart, otherwise in an empty one. `seed` is
@@ -107,10 +111,16 @@ impl Launcher {
             }
             fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
         }
+        let home = guard.folder(&format!("home-{node}"));
+        if !again {
+            _ = fs::remove_dir_all(&home);
+        }
         let mut command = self.program.command(clock.is_simulated());
+        self.home.give(&mut command, &home).map_err(|error| unwritable(&home, &error))?;
         command
             .current_dir(folder)
             .env("TMPDIR", temporary)
+            .envs(self.variables.iter().cloned())
             .process_group(guard.group().as_raw_nonzero().get());
         Process::start(command, clock, identity, &self.slice).map_err(|error| {
             io::Error::new(error.kind(), format!("`{}` cannot be started: {error}", self.program))

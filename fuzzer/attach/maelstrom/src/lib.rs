@@ -25,7 +25,6 @@ mod checker;
 mod clock;
 mod execution;
 mod goals;
-mod guard;
 mod launcher;
 mod log;
 mod node;
@@ -99,7 +98,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, WorkloadChecker)
     let checker = WorkloadChecker::new(Rc::clone(&execution), entry, history, lens);
     let nodes = Nodes {
         vocabulary,
-        launcher: Launcher::new(settings::program(setup.settings.word("node"))?, &setup.settings),
+        launcher: Launcher::new(&setup.settings)?,
         entry,
         may_overtake: setup.contract.order == misrule_world::LinkOrder::Reorder,
         settings: setup.settings.clone(),

@@ -1,13 +1,16 @@
 //! The settings that all workloads have.
 
-use misrule_launch::Program;
+use misrule_launch::{Program, check_variable, with_variables};
 use misrule_world::{Setting, SetupError};
+use std::collections::BTreeMap;
 
 pub(crate) const NODES_MAX: u32 = 32;
 
 pub(crate) fn common() -> Vec<Setting> {
     vec![
         Setting::text("node", "command that starts a node, e.g. \"python3 node.py\""),
+        Setting::text("env", "table of environment variables; {env:NAME} takes one from your shell"),
+        Setting::text("home", "paths in your home directory that nodes need, separated by commas"),
         Setting::integer("nodes", 1, NODES_MAX.into(), 3, "how many nodes"),
         Setting::integer("clients", 1, 64, 3, "how many clients"),
         Setting::words("overlap", vec!["on", "off"], "on", "with off, a node gets one request at a time"),
@@ -70,6 +73,20 @@ pub(crate) fn program(command: &str) -> Result<Program, SetupError> {
         return Err(SetupError(text.to_owned()));
     }
     Program::parse(command, &|_| false).map_err(|why| SetupError::of_setting("node", why))
+}
+
+/// Parses the value of the setting `env`.
+pub(crate) fn variables(table: &str) -> Result<Vec<(String, String)>, SetupError> {
+    let wrong = |why| SetupError::of_setting("env", format!("it must be a table of strings: {why}"));
+    let table: BTreeMap<String, String> =
+        if table.is_empty() { BTreeMap::new() } else { serde_json::from_str(table).map_err(wrong)? };
+    let read = |(name, text): (String, String)| {
+        check_variable(&name).map_err(|why| SetupError::of_setting("env", why))?;
+        let value = with_variables(&text, |value| value)
+            .map_err(|why| SetupError::of_setting(&format!("env.{name}"), why))?;
+        Ok((name, value))
+    };
+    table.into_iter().map(read).collect()
 }
 
 #[cfg(test)]

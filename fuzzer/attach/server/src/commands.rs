@@ -14,12 +14,13 @@ use std::process::ExitStatus;
 pub(crate) const SUCCEED: (&str, &str) =
     ("commands-succeed", "Each command of a test template exits with 0, unless a fault kills it.");
 
-/// Takes the complete messages out of a program's file. A message may take several writes.
-fn take_whole(outbox: &mut Vec<u8>, has_ended: bool) -> Result<Vec<Message>, String> {
+/// Takes the complete messages out of a program's file. A message may take several writes, so an incomplete
+/// one is an error only if the program `is_done`.
+fn take_whole(outbox: &mut Vec<u8>, is_done: bool) -> Result<Vec<Message>, String> {
     let mut stream = Deserializer::from_slice(outbox).into_iter();
     let mut messages = Vec::new();
     let mut end = 0;
-    while let Some(value) = stream.next().filter(|it| has_ended || !matches!(it, Err(why) if why.is_eof())) {
+    while let Some(value) = stream.next().filter(|it| is_done || !matches!(it, Err(why) if why.is_eof())) {
         let wrong = |why| format!("{why}: {:.300}", String::from_utf8_lossy(&outbox[end..]).trim());
         messages.push(value.and_then(Message::of).map_err(wrong)?);
         end = stream.byte_offset();
@@ -128,11 +129,13 @@ impl NodeStep<'_> {
     /// Handles what a program has written to the file of Antithesis's SDKs.
     pub(crate) fn take_messages(&mut self, role: Role) {
         let Some(running) = self.program(role) else { return };
-        let has_ended = running.status().is_some();
+        // Any other end may come before a flush, and leave the start of a message that a full buffer has cut.
+        let is_done = matches!(role, Role::Template(_) | Role::Command)
+            && running.status().is_some_and(|status| status.success());
         let mut syscalls = running.syscalls();
         let has_opened = std::mem::take(&mut syscalls.has_opened_outbox);
         let has_written = !syscalls.outbox.is_empty();
-        let messages = take_whole(&mut syscalls.outbox, has_ended);
+        let messages = take_whole(&mut syscalls.outbox, is_done);
         drop(syscalls);
         // An SDK that buffers its messages hides them, since a server never ends by itself.
         if role == Role::Server {

@@ -10,10 +10,11 @@ use crate::patterns::shape;
 use crate::running::{Ends, Running, Written, command_of};
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
-use misrule_launch::Program;
+use misrule_launch::{Program, WithoutSecrets, report_sources, wants_sources, without_secrets};
 use misrule_tracer::{Clock, Identity, Reached};
 use misrule_world::inspect::EventKind;
 use misrule_world::{Cluster, Context, NodeId, Timing, log, machine, mix};
+use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -130,6 +131,7 @@ impl NodeStep<'_> {
             seed: mix(self.cx.seed() ^ mix(seed.unwrap_or(number.into()))),
             number,
             lists_calls,
+            lists_sources: wants_sources(),
             yields_in_spins: role == Role::Server,
             ..Identity::default()
         };
@@ -223,6 +225,7 @@ impl NodeStep<'_> {
         }
         self.node.machine.with(State::write_back);
         self.note_disk();
+        self.hide_secrets();
         // The world drops events after a crash point, so those entries wait for the next node that runs.
         if let (Some(OwnChecker::Spec), Some(history)) = (&self.config.checker, &mut self.execution.history)
             && !self.cx.disk().has_crashed()
@@ -236,6 +239,16 @@ impl NodeStep<'_> {
         // gets ahead.
         self.execution.now =
             self.execution.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
+    }
+
+    /// Patterns see a line as it is, but the parts that reports quote must hold no secret.
+    fn hide_secrets(&mut self) {
+        let message = self.execution.violation.as_mut().map(|violation| &mut violation.message);
+        for text in self.node.fields.iter_mut().chain(message) {
+            if let Cow::Owned(hidden) = without_secrets(text) {
+                *text = hidden;
+            }
+        }
     }
 
     /// Records disk failures and a full disk. Call this after the step's last disk operation, which is when
@@ -294,6 +307,12 @@ impl NodeStep<'_> {
             Err(_) => Written::default(),
             Ok(written) => written,
         };
+        let group = self.config.node(me).group_under_test().filter(|_| role == Role::Server);
+        report_sources(group, &running.last.sources);
+        // The hints depend on the real machine's files, so only an error of step 0 may have them.
+        if self.execution.is_ready() {
+            running.syscalls().missed.clear();
+        }
         if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
             self.execution.abort(format!("on n{}, {text}{}", me + 1, running.last_lines()));
         }
@@ -310,7 +329,7 @@ impl NodeStep<'_> {
         self.node.may_exit |= role == Role::Server && end.is_some() && running.was_told_to_end();
         self.execution.excuses.blame.note(me, role.kind(), &written, self.execution.is_ready());
         for call in written.calls {
-            log::line(format_args!("{}{call}", Timing::CALL));
+            log::line(format_args!("{}{}", Timing::CALL, WithoutSecrets(call)));
         }
         // The program's complaint about a call follows the call.
         self.log_disk_faults();

@@ -1,6 +1,6 @@
 //! What a program prints: its lines in their order, in bounded memory.
 
-use misrule_launch::excerpt;
+use misrule_launch::{excerpt, without_secrets};
 use misrule_tracer::{Stepped, Switch};
 use std::collections::VecDeque;
 use std::mem::take;
@@ -59,8 +59,8 @@ impl Output {
                 if self.tail.len() == TAIL.0 {
                     self.tail.pop_front();
                 }
-                self.tail
-                    .push_back((now, line.text[..line.text.floor_char_boundary(2 * END_BYTES)].to_owned()));
+                let text = without_secrets(&line.text);
+                self.tail.push_back((now, text[..text.floor_char_boundary(2 * END_BYTES)].to_owned()));
             }
         }
         lines

@@ -1,15 +1,14 @@
 //! Runs the user's checker on a history. It runs on the real machine, and ends before the execution goes on.
 
 use misrule_kernel::files::memory_file;
-use misrule_launch::{Program, describe_exit};
+use misrule_launch::{Guard, Home, Program, describe_exit, without_secrets};
 use misrule_world::{Violation, cancel, goals, machine, outside};
-use rustix::process::{Pid, Signal, kill_process_group};
 use serde::Deserialize;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ExitStatus};
 use std::time::Duration;
 
 const POLL: Duration = Duration::from_millis(4);
@@ -56,52 +55,35 @@ enum End {
     Canceled,
 }
 
-/// A process group that is killed when this value is dropped, or when this process dies.
-struct ProcessGroup {
-    /// A shell that kills the group at the end of its input, which is a pipe from this process.
-    leader: Child,
-}
-
-impl ProcessGroup {
-    fn new() -> io::Result<Self> {
-        let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", "read line; kill -9 0"]).process_group(0);
-        shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        Ok(Self { leader: shell.spawn()? })
-    }
-
-    fn id(&self) -> Pid {
-        Pid::from_child(&self.leader)
-    }
-}
-
-impl Drop for ProcessGroup {
-    fn drop(&mut self) {
-        // These fail only if the group has ended already.
-        _ = kill_process_group(self.id(), Signal::KILL);
-        _ = self.leader.wait();
-    }
+/// The user's checker.
+pub(crate) struct CheckerProgram {
+    pub(crate) program: Program,
+    pub(crate) variables: Vec<(String, String)>,
+    pub(crate) home: Home,
 }
 
 /// The error says what is wrong with the checker, and quotes its output. `limit` is real time.
-pub(crate) fn check(program: &Program, history: &str, limit: Duration) -> Result<Verdict, String> {
-    outside(|| run(program, history, limit))
+pub(crate) fn check(checker: &CheckerProgram, history: &str, limit: Duration) -> Result<Verdict, String> {
+    let program = &checker.program;
+    outside(|| run(checker, history, limit))
         .unwrap_or_else(|error| machine::fails(format_args!("the checker `{program}` cannot run: {error}")))
 }
 
-fn run(program: &Program, history: &str, limit: Duration) -> io::Result<Result<Verdict, String>> {
+fn run(checker: &CheckerProgram, history: &str, limit: Duration) -> io::Result<Result<Verdict, String>> {
     // With files in place of pipes, neither side can block the other.
     let input = memory_file()?;
     let output = memory_file()?;
     let log = memory_file()?;
     input.write_all_at(history.as_bytes(), 0)?;
-    let mut command = program.command(false);
+    let guard = Guard::start()?;
+    let mut command = checker.program.command(false);
+    checker.home.give(&mut command, &guard.folder("home"))?;
+    command.envs(checker.variables.iter().cloned());
     command.stdin(input).stdout(output.try_clone()?).stderr(log.try_clone()?);
-    let group = ProcessGroup::new()?;
-    let mut child = command.process_group(group.id().as_raw_pid()).spawn()?;
+    let mut child = command.process_group(guard.group().as_raw_pid()).spawn()?;
     let end = wait(&mut child, [&output, &log], limit);
     // A checker that has exited may have left children, and one that hangs may have left the group.
-    drop(group);
+    drop(guard);
     // This fails only for a checker that runs as another user, which must then end by itself.
     _ = child.kill();
     child.wait()?;
@@ -149,5 +131,5 @@ fn end_of(file: &File, most: u64) -> io::Result<String> {
     let length = file.metadata()?.len();
     let mut bytes = vec![0; length.min(most) as usize];
     file.read_exact_at(&mut bytes, length.saturating_sub(most))?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(without_secrets(&String::from_utf8_lossy(&bytes)).into_owned())
 }

@@ -1,9 +1,10 @@
 //! One program on a node, with all processes that it starts.
 
 use crate::config::NodeConfig;
+use crate::hints;
 use crate::output::{Line, Output};
 use misrule_kernel::Machine;
-use misrule_launch::Program;
+use misrule_launch::{Program, common_variables};
 use misrule_syscalls::{DATA, NodeState, SimulatedSyscalls};
 use misrule_tracer::{
     Cause, Clock, Core, End, Identity, Inexact, Life, Member, Namespace, Node, NodeCopy, Probe, Probed,
@@ -22,29 +23,13 @@ use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Programs get only the variables that find their code, so that a replay does not depend on the shell.
-const INHERITED_ENV: [&str; 10] = [
-    "PATH",
-    "HOME",
-    "LD_LIBRARY_PATH",
-    "PYTHONPATH",
-    "NODE_PATH",
-    "GEM_HOME",
-    "GEM_PATH",
-    "JAVA_HOME",
-    "CLASSPATH",
-    "PYENV_VERSION",
-];
-const FIXED_ENV: [(&str, &str); 8] = [
+const FIXED_ENV: [(&str, &str); 5] = [
     // One thread runs at a time anyway, and waking a second costs several stops.
     ("GOMAXPROCS", "1"),
     // Go must not preempt a goroutine that only seems to run long because the tracer held its thread back.
     ("GODEBUG", "asyncpreemptoff=1"),
     // No node lives long enough to repay the optimizing compiler.
     ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData -XX:TieredStopAtLevel=1"),
-    ("LANG", "C.UTF-8"),
-    ("TZ", "UTC"),
-    ("USER", "nobody"),
     // Python would write its caches to the node's disk, where a power loss can cut them short.
     ("PYTHONDONTWRITEBYTECODE", "1"),
     // The check for leaks needs `ptrace`, which the tracer has taken.
@@ -142,9 +127,10 @@ fn is_shell(process: &Member) -> bool {
 /// The command that starts a program on a node.
 pub(crate) fn command_of(program: &Program, config: &NodeConfig, has_two_processors: bool) -> Command {
     let mut command = program.command(true);
-    let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
     let directory = config.site.overlays.project().unwrap_or(Path::new("/"));
-    command.env_clear().envs(kept).envs(FIXED_ENV).current_dir(directory).process_group(0);
+    command.env_clear().envs(common_variables()).envs(FIXED_ENV).current_dir(directory).process_group(0);
+    // The path is the real one, but the node has its own files there.
+    command.envs(std::env::var_os("HOME").map(|home| ("HOME", home)));
     let is_on_disk = config.site.overlays.project().is_none();
     command.envs(is_on_disk.then_some((SHOWN_DIRECTORY, DATA)));
     command.envs(has_two_processors.then_some(("GOMAXPROCS", "2")));
@@ -365,7 +351,8 @@ impl Running {
 
     /// The text to append to an error: what misrule has denied the program, and the end of its log.
     pub(crate) fn last_lines(&self) -> String {
-        format!("{}{}{}", self.denied(), self.output.end(), self.stack())
+        let missed = hints::for_missed(&self.syscalls());
+        format!("{}{missed}{}{}", self.denied(), self.output.end(), self.stack())
     }
 
     /// Like [`last_lines`](Self::last_lines), with only the line that says why the program has ended.

@@ -17,3 +17,4 @@ pub mod session;
 pub mod startup;
 pub mod text;
 pub mod toml_file;
+pub mod variables;

@@ -78,7 +78,7 @@ pub(crate) fn is_code(path: &Path) -> bool {
 }
 
 /// Whether the path is code, or a directory with some.
-fn holds_code(path: &Path) -> bool {
+pub(crate) fn holds_code(path: &Path) -> bool {
     let mut open = VecDeque::from([path.to_owned()]);
     for _ in 0..SEARCHED_MAX {
         let Some(next) = open.pop_front() else { break };

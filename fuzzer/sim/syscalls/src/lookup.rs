@@ -18,6 +18,8 @@ use syscalls::Sysno;
 
 /// How often a path may cross between the node's own files and others. Linux follows as many links.
 const CROSSINGS_MAX: u32 = 40;
+/// A program that gives up over a missing file looks for few others before it ends.
+const MISSED_MAX: usize = 16;
 
 /// What a call does with a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -365,8 +367,8 @@ impl SimulatedSyscalls {
                 Lookup::Broken { missing, rest } => (missing, rest),
             };
         let first = self.path_at(&missing)?;
+        let whole = path_from([first.as_os_str().as_bytes(), &rest].concat());
         if let (Some(top), Some(own)) = (top(&first), first.parent()) {
-            let whole = path_from([first.as_os_str().as_bytes(), &rest].concat());
             let note = format!("the host's {}", top.display());
             if intent == Intent::Change {
                 // The program makes its own, so it does not need that.
@@ -382,6 +384,11 @@ impl SimulatedSyscalls {
                 }
                 self.unavailable.extend((first == top).then_some(note));
             }
+        }
+        self.missed.retain(|known| *known != whole);
+        if intent != Intent::Change {
+            self.missed.truncate(MISSED_MAX - 1);
+            self.missed.push_front(whole);
         }
         if rest.is_empty() { Ok(Walked::Own(missing)) } else { fail(ENOENT) }
     }

@@ -77,7 +77,7 @@ impl SimulatedSyscalls {
             Lookup::Broken { .. } => false,
         };
         let directory = self.upper_directory(&upper).filter(|_| is_made);
-        let is_real = |path: &Path| !self.site.overlays.hides(path) && path.symlink_metadata().is_ok();
+        let is_real = |path: &Path| path.symlink_metadata().is_ok() && !self.site.overlays.hides(path);
         if !is_real(path) || is_made && directory.is_none() {
             if intent == Intent::Change
                 && path.parent().is_some_and(|parent| is_real(parent) && parent.is_dir())
@@ -86,9 +86,8 @@ impl SimulatedSyscalls {
             }
             return Ok(Some(Overlaid::Upper(upper)));
         }
-        let merged =
-            directory.filter(|_| intent == Intent::Read).map(|it| self.merged(path, &it)).transpose()?;
-        Ok(Some(Overlaid::Found(match merged.flatten() {
+        let merged = if intent == Intent::Read { self.merged(path, directory.as_ref())? } else { None };
+        Ok(Some(Overlaid::Found(match merged {
             Some(children) => Found::Synthetic(path.to_owned(), Entry::Directory(children)),
             None => Found::Real(RealPath { path: path.to_owned(), rewritten: None, is_by_link: false }),
         })))
@@ -109,16 +108,19 @@ impl SimulatedSyscalls {
     }
 
     /// The names in a real directory and in its upper one. `None` if the real one can stand for both.
-    fn merged(&self, real: &Path, upper: &Location) -> Result<Option<Vec<Child>>> {
-        let mut own = self.on_files(|state| {
-            let id = state.open_at(upper, Mode { reads: true, ..Mode::default() }, 0)?;
-            let listed = state.list_for_program(id);
-            state.close_file(id);
-            listed
-        })?;
+    fn merged(&self, real: &Path, upper: Option<&Location>) -> Result<Option<Vec<Child>>> {
+        let list = |upper| {
+            self.on_files(|state| {
+                let id = state.open_at(upper, Mode { reads: true, ..Mode::default() }, 0)?;
+                let listed = state.list_for_program(id);
+                state.close_file(id);
+                listed
+            })
+        };
+        let mut own = upper.map_or(Ok(Vec::new()), list)?;
         own.retain(|(name, _)| !matches!(&name[..], b"." | b".."));
         let overlays = &self.site.overlays;
-        let differs = !own.is_empty() || overlays.project() == Some(real);
+        let differs = !own.is_empty() || overlays.hides_in(real);
         let Some(entries) = differs.then(|| fs::read_dir(real).ok()).flatten() else { return Ok(None) };
         let real = entries
             .flatten()

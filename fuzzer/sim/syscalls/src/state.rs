@@ -10,7 +10,7 @@ use crate::site::{DATA, Site};
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
 use misrule_kernel::Machine;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -119,6 +119,8 @@ pub struct SimulatedSyscalls {
     pub has_opened_outbox: bool,
     /// The last real path that it has tried to write.
     pub refused: Option<PathBuf>,
+    /// The last paths among the node's own files at which it has found nothing, the latest first.
+    pub missed: VecDeque<PathBuf>,
     /// No sync finishes before this time.
     pub stalled_until: Duration,
     /// The `wait` status of the first of its processes that died of a fault or of `abort`.
@@ -156,6 +158,7 @@ impl SimulatedSyscalls {
             outbox: Vec::new(),
             has_opened_outbox: false,
             refused: None,
+            missed: VecDeque::new(),
             stalled_until: Duration::ZERO,
             crashed: None,
             status: None,

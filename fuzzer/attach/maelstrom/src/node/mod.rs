@@ -16,7 +16,7 @@ use crate::protocol::{Address, Directory};
 use crate::repeats::IoHash;
 use crate::services::STATES;
 use exchanges::Exchanges;
-use misrule_launch::own_call;
+use misrule_launch::{WithoutSecrets, own_call};
 use misrule_workloads::Entry;
 use misrule_world::machine::own_code;
 use misrule_world::observe::{self, Datum};
@@ -217,10 +217,12 @@ impl Node {
     fn end_step(&mut self, cx: &mut Context<Message>, nodes: &Nodes) {
         let text = self.process.borrow_mut().take_log(self.error.is_none());
         if log::wanted() {
-            String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
+            for line in String::from_utf8_lossy(&text).lines() {
+                log::line(format_args!("{}", WithoutSecrets(line)));
+            }
         }
         for call in self.process.borrow_mut().take_calls() {
-            log::line(format_args!("{}{call}", Timing::CALL));
+            log::line(format_args!("{}{}", Timing::CALL, WithoutSecrets(call)));
         }
         if let Err(error) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
             self.error.get_or_insert(error);

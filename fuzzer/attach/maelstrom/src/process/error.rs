@@ -1,6 +1,6 @@
 //! The errors that stop a node.
 
-use misrule_launch::describe_exit;
+use misrule_launch::{describe_exit, without_secrets};
 use std::process::ExitStatus;
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub(super) fn busy_max(is_starting: bool) -> Duration {
 
 impl NodeError {
     pub(crate) fn new(property: &'static str, text: impl Into<String>) -> Self {
-        Self::Violated { property, text: text.into() }
+        Self::Violated { property, text: without_secrets(&text.into()).into_owned() }
     }
 
     /// The node has closed a stream.

@@ -12,7 +12,7 @@ pub(crate) use step::{Race, TimeSlice};
 
 use crate::clock::Clock;
 use crate::platform;
-use misrule_launch::excerpt;
+use misrule_launch::{excerpt, report_untraced, without_secrets};
 use misrule_tracer::{Cause, End, Identity, Image, Inexact};
 use misrule_world::machine::own_code;
 use misrule_world::observe::is_followed;
@@ -125,7 +125,9 @@ impl Process {
         let before = self.traced().and_then(|traced| traced.last.due);
         let result = match &mut self.runner {
             Runner::Traced(traced) => traced.step(Cause::Input(line.into()), race, &mut self.written),
-            Runner::RealTime(real_time) => real_time.send_input(line, &mut self.written),
+            Runner::RealTime(real_time) => {
+                real_time.send_input(line, &mut self.written).inspect(|()| report_untraced(self.id))
+            }
         };
         self.last_activity = self.clock.now();
         let after = self.traced().and_then(|traced| traced.last.due);
@@ -218,7 +220,9 @@ impl Process {
     pub(crate) fn error_with_log(&mut self, property: &'static str, text: &str) -> NodeError {
         self.flush_log();
         let log = if self.written.log.is_empty() { &self.log_end } else { &self.written.log };
-        NodeError::new(property, format!("{text}{}", excerpt(&String::from_utf8_lossy(log))))
+        // The excerpt may cut a secret in two.
+        let log = excerpt(&without_secrets(&String::from_utf8_lossy(log)));
+        NodeError::new(property, format!("{text}{log}"))
     }
 
     fn with_log(&mut self, error: NodeError) -> NodeError {

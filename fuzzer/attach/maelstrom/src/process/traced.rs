@@ -2,6 +2,7 @@
 
 use super::error::{NodeError, busy_max};
 use super::step::{Race, TimeSlice, Written};
+use misrule_launch::{ALL_NODES, report_sources};
 use misrule_tracer::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
 use misrule_world::{cancel, machine, outside};
 use std::time::Duration;
@@ -49,6 +50,7 @@ impl Traced {
         let program = self.program.as_mut().ok_or(NodeError::Unwatched)?;
         let stepped = machine::own_code(|| program.step(step, &cancel::requested));
         self.last = stepped.map_err(|error| NodeError::unwatched(&error))?;
+        report_sources(Some(ALL_NODES), &self.last.sources);
         written.output.append(&mut self.last.output);
         written.log.append(&mut self.last.log);
         written.calls.append(&mut self.last.calls);

@@ -17,11 +17,13 @@ pub(crate) use settings::{settings, workloads};
 
 use crate::antithesis::Prefix;
 use crate::client::Template;
+use crate::own_checker::CheckerProgram;
 use crate::patterns::Patterns;
 use crate::verdict::OUTAGE_PATIENCE;
 use crate::waits;
-use misrule_launch::Program;
+use misrule_launch::{Home, Program};
 use misrule_workloads::Entry;
+use misrule_world::programs::VARIABLE_START;
 use misrule_world::{
     Exclusions, NodeFault, NodeId, ServerFault, Settings, Setup, SetupError, Vocabulary, bits, did_you_mean,
     nearest,
@@ -35,7 +37,7 @@ use std::time::Duration;
 
 /// The user's own checker of the history.
 pub(crate) enum OwnChecker {
-    Program(Program),
+    Program(Box<CheckerProgram>),
     Spec,
 }
 
@@ -76,12 +78,20 @@ fn set_of<T>(items: &[T], is_meant: impl Fn(&T) -> bool) -> u64 {
     items.iter().enumerate().map(|(at, item)| u64::from(is_meant(item)) << at).sum()
 }
 
-fn read_nodes(reader: &Reader<'_>) -> Result<Vec<NodeConfig>, SetupError> {
+fn read_nodes(reader: &Reader<'_>, home: &Home) -> Result<Vec<NodeConfig>, SetupError> {
     let mut roles = reader.table("roles")?;
     roles::add_for_tests(&mut roles, reader);
     let (layout, readers) = roles::lay_out(reader.settings, &roles)?;
     let nodes = (0..).zip(readers).map(|(node, reader)| NodeConfig::read(reader, &layout, node));
     let mut nodes = nodes.collect::<Result<Vec<_>, _>>()?;
+    let mut home = home.clone();
+    home.share_project();
+    reader.settings.iter().for_each(|(_, text)| home.share_paths_in(text));
+    nodes.iter().flat_map(NodeConfig::programs).for_each(|program| home.share_program(program));
+    nodes.iter().flat_map(|node| &node.site.mounts).for_each(|(_, real)| home.share(real));
+    for node in &mut nodes {
+        node.site.overlays.share_of_home(home.shared().cloned().collect());
+    }
     if reader.settings.is_on("antithesis") || nodes.iter().any(|node| !node.commands.is_empty()) {
         nodes.iter_mut().for_each(NodeConfig::listen_to_assertions);
     }
@@ -119,11 +129,18 @@ fn read_harmless(reader: &Reader<'_>, nodes: &[NodeConfig]) -> Result<Vec<String
     items(reader.settings.word("harmless")).map(known).collect()
 }
 
-fn read_checker(command: &str) -> Result<OwnChecker, SetupError> {
+fn read_checker(reader: &Reader<'_>, home: Home) -> Result<Option<OwnChecker>, SetupError> {
+    let Some(command) = reader.text("checker") else { return Ok(None) };
     if command == "spec" {
-        return Ok(OwnChecker::Spec);
+        return Ok(Some(OwnChecker::Spec));
     }
-    Program::parse(command, &|_| false).map(OwnChecker::Program).map_err(|why| invalid("checker", why))
+    let program = Program::parse(&command, &|_| false).map_err(|why| invalid("checker", why))?;
+    // The other values describe a node, such as its paths, and the checker runs on the real machine.
+    let of_shell =
+        reader.table::<String>("env")?.into_iter().filter(|(_, text)| text.contains(VARIABLE_START));
+    let variables = of_shell.map(|(name, text)| reader.variable(name, &text, |value| value));
+    let checker = CheckerProgram { program, variables: variables.collect::<Result<_, _>>()?, home };
+    Ok(Some(OwnChecker::Program(Box::new(checker))))
 }
 
 fn read_date(text: &str) -> Result<Duration, SetupError> {
@@ -140,7 +157,8 @@ impl Config {
             return Err(SetupError::of_contract("servers have their own clock; remove `clock=within`"));
         }
         let reader = Reader { settings, role: None };
-        let nodes = read_nodes(&reader)?;
+        let home = Home::new(settings.word("home")).map_err(|why| invalid("home", why))?;
+        let nodes = read_nodes(&reader, &home)?;
         let entry = read_workload(&reader, &nodes)?;
         let own = OwnOperation::all(&reader)?;
         let templates = requests::templates(&reader, entry, &own, &nodes)?;
@@ -170,7 +188,7 @@ impl Config {
             templates,
             actions,
             exclusions,
-            checker: reader.text("checker").as_deref().map(read_checker).transpose()?,
+            checker: read_checker(&reader, home)?,
             may_exit: reader.pattern("may-exit")?,
             may_lack: reader.pattern("may-lack")?,
             patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },

@@ -5,7 +5,7 @@ use super::roles::{self, Kind, TESTS};
 use crate::antithesis::Prefix;
 use crate::client::Protocol;
 use crate::template::Layout;
-use misrule_launch::{Program, located};
+use misrule_launch::{ALL_NODES, Program, located};
 use misrule_syscalls::{DATA, OUTBOX, OUTBOX_DIRECTORY, Overlays, Site};
 use misrule_world::{NodeFault, NodeId, SetupError};
 use regex_lite::Regex;
@@ -169,10 +169,9 @@ impl NodeReader<'_> {
 
     fn env(&self) -> Result<Vec<(String, String)>, SetupError> {
         let read = |(name, text): (String, String)| {
-            if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_') {
-                return Err(self.reader.invalid("env", format_args!("`{name}` is no name of a variable")));
-            }
-            self.filled(&format!("env.{name}"), &text).map(|value| (name, value))
+            let text = self.filled(&format!("env.{name}"), &text)?;
+            // A value of `--set` may have placeholders, but the braces of a password are no error.
+            self.reader.variable(name, &text, |value| self.layout.fill(&value, self.node).unwrap_or(value))
         };
         self.reader.table("env")?.into_iter().map(read).collect()
     }
@@ -270,6 +269,23 @@ impl NodeConfig {
         self.site.has_outbox = true;
         self.env.push(("ANTITHESIS_SDK_LOCAL_OUTPUT".to_owned(), OUTBOX.to_owned()));
         self.env.push(("ANTITHESIS_OUTPUT_DIR".to_owned(), OUTBOX_DIRECTORY.to_owned()));
+    }
+
+    /// All programs that may run on the node.
+    pub(super) fn programs(&self) -> impl Iterator<Item = &Program> {
+        let client = if let Some(Client::Program(program)) = &self.client { Some(program) } else { None };
+        let commands = self.operators.values().chain(self.commands.values().map(|(_, program)| program));
+        self.versions.iter().chain(&self.prepare).chain(&self.setup).chain(client).chain(commands)
+    }
+
+    /// The group of servers of which a base build needs its own copy. A role without a kind may be a database
+    /// that both builds share, so only an application is a group by itself.
+    pub(crate) fn group_under_test(&self) -> Option<&str> {
+        match self.kind {
+            Some(Kind::Dependency) => None,
+            Some(Kind::App) if !self.role.is_empty() => Some(&self.role),
+            Some(Kind::App) | None => Some(ALL_NODES),
+        }
     }
 
     pub(crate) fn has_server(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Reads the settings that are texts, for the whole cluster or for one role.
 
 use crate::patterns::Named;
+use misrule_launch::{check_variable, with_variables};
 use misrule_world::{Settings, SetupError};
 use regex_lite::Regex;
 use serde::de::DeserializeOwned;
@@ -83,6 +84,18 @@ impl Reader<'_> {
             }
             None => Ok(table),
         }
+    }
+
+    /// An entry of the table `env`. `fill` may change each value that it takes from the shell.
+    pub(super) fn variable(
+        &self,
+        name: String,
+        text: &str,
+        fill: impl Fn(String) -> String,
+    ) -> Result<(String, String), SetupError> {
+        check_variable(&name).map_err(|why| self.invalid("env", why))?;
+        let value = with_variables(text, fill).map_err(|why| self.invalid(&format!("env.{name}"), why))?;
+        Ok((name, value))
     }
 
     pub(super) fn pattern(&self, name: &str) -> Result<Option<Regex>, SetupError> {

@@ -70,7 +70,7 @@ pub(crate) fn settings() -> Vec<Setting> {
 }
 
 /// The settings for a system of several kinds of programs, and for a workload of the user's own.
-fn of_own_system() -> [Setting; 14] {
+fn of_own_system() -> [Setting; 15] {
     [
         Setting::text("roles", "table of groups of nodes, each with its own commands and faults"),
         Setting::text("kind", "`app` for your application, or `dependency` for a server that you trust"),
@@ -78,7 +78,8 @@ fn of_own_system() -> [Setting; 14] {
         Setting::switch("tests-retry", false, "whether those tests must pass during faults too"),
         Setting::text("date", "the day at whose end nodes boot, such as 2027-01-31; by default one in 2030"),
         Setting::text("hosts", "host names of the nodes, separated by commas"),
-        Setting::text("env", "table of environment variables for all programs of a node"),
+        Setting::text("env", "table of environment variables; {env:NAME} takes one from your shell"),
+        Setting::text("home", "paths in your home directory that programs need, separated by commas"),
         Setting::text("mounts", "table of paths on a node, each with the real directory that shows there"),
         Setting::text("upgrades", "table of commands; the step `upgrade` restarts a node into the next"),
         Setting::text("operations", "table of your own operations, with their arguments"),

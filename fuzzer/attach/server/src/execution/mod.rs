@@ -19,6 +19,7 @@ use crate::waits::Wait;
 use coverage::Coverage;
 use diagnostics::Diagnostics;
 use excuses::Excuses;
+use misrule_launch::WithoutSecrets;
 use misrule_models::stable_hash;
 use misrule_workloads::{Counts, Workload};
 use misrule_world::{Direction, Exclusions, NodeId, ServerCounts, Violation, bits, log, observe, programs};
@@ -274,6 +275,7 @@ impl Execution {
     }
 
     pub(crate) fn log(&self, node: NodeId, text: impl Display) {
+        let text = WithoutSecrets(text);
         let line =
             format_args!("n{} {}.{:03} {text}", node + 1, self.now.as_secs(), self.now.subsec_millis());
         log::line(line);

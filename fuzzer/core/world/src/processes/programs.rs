@@ -3,6 +3,7 @@
 
 use std::fmt::Arguments;
 use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -20,6 +21,20 @@ pub fn search_path() -> MutexGuard<'static, SearchPath> {
     static PATH: Mutex<SearchPath> = Mutex::new(SearchPath { before: Vec::new(), after: Vec::new() });
     PATH.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+/// The start of `{env:NAME}`, by which a value of the setting `env` takes a variable from the user's shell.
+pub const VARIABLE_START: &str = "{env:";
+
+/// A value that the command line gives for such a variable is in the environment, with this before its name.
+pub const TYPED_PREFIX: &str = "MISRULE_ENV_";
+
+/// Whether such a variable counts as empty if it is not set. Otherwise its target does not open.
+pub static MAY_LACK_VARIABLES: AtomicBool = AtomicBool::new(false);
+
+/// The variable with the path of a file to which targets add the real files that their programs run or read.
+/// Each entry is the name of a group of nodes, an absolute path and a zero byte. The name is empty for a
+/// program that is not under test, such as a start script.
+pub const SOURCES_FILE: &str = "MISRULE_SOURCES";
 
 /// Returns the CPU time of killed programs that Linux does not add to this process. It is set once a target
 /// has a program to start.

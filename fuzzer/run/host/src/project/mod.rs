@@ -91,8 +91,9 @@ pub fn find_scripts_near(session: &Session<'_>, path: &Path) {
     search_path().after = Vec::from_iter(of(session, path).map(|project| whole_path(session, &project)));
 }
 
-/// Makes another misrule look for scripts in these directories first.
+/// Makes another misrule look for scripts in these directories first, and take its settings as they are.
 pub fn pass_scripts(command: &mut Command, directories: &[PathBuf]) {
+    command.env(crate::variables::CHILD, "1");
     if !directories.is_empty() {
         let lines: Vec<OsString> = directories.iter().map(OsString::from).collect();
         command.env(VARIABLE, lines.join(OsStr::new("\n")));

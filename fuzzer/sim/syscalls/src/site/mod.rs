@@ -1,5 +1,6 @@
 //! What the settings of a cluster add to a node: host names, mounts, and a file for assertions.
 
+mod home;
 pub(crate) mod overlays;
 
 use crate::entry::{Child, Entry};

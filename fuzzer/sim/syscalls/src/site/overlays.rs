@@ -1,12 +1,14 @@
 //! Which real directories take new files, and where among the node's own files those go.
 
 use super::DATA;
+use super::home::{Home, Shown};
 use crate::host_tmp::TEMPORARY;
 use std::path::{Path, PathBuf};
 
 /// As on Linux, `/run` is in memory, so a power loss empties it.
 pub(crate) const UPPER_OF_RUN: &str = "/dev/shm/.run";
 pub(crate) const UPPER_OF_LOCKS: &str = "/dev/shm/.run/lock";
+const UPPER_OF_HOME: &str = "/var/tmp/.home";
 
 /// Campaigns write in this directory of a project while nodes run. A program that saw it would not replay.
 const RUNS: &str = "runs";
@@ -25,6 +27,7 @@ pub struct Overlays {
     /// An overlay inside another one comes before it.
     all: Vec<Overlay>,
     project: Option<PathBuf>,
+    home: Option<Home>,
 }
 
 impl Overlays {
@@ -43,9 +46,24 @@ impl Overlays {
         add("/run".as_ref(), UPPER_OF_RUN, false);
         add("/var/run".as_ref(), UPPER_OF_RUN, false);
         add("/var/lock".as_ref(), UPPER_OF_LOCKS, false);
-        add(&PathBuf::from(std::env::var_os("HOME").unwrap_or_default()), "/var/tmp/.home", true);
+        add(&PathBuf::from(std::env::var_os("HOME").unwrap_or_default()), UPPER_OF_HOME, true);
         add("/var".as_ref(), "/var/tmp/.var", true);
-        Self { all, project }
+        let home = all.iter().find(|overlay| overlay.upper == *UPPER_OF_HOME);
+        let home = home.map(|overlay| Home { place: overlay.place.clone(), shared: Vec::new() });
+        Self { all, project, home }
+    }
+
+    /// Shows these paths of the real home directory, besides the code there. They start at that directory.
+    pub fn share_of_home(&mut self, paths: Vec<PathBuf>) {
+        if let Some(home) = &mut self.home {
+            home.shared = paths;
+        }
+    }
+
+    /// The path from the real home directory of the file that a program has missed at this path of its node.
+    pub fn hidden_of_home<'a>(&self, missed: &'a Path) -> Option<&'a Path> {
+        let home = self.home.as_ref()?;
+        missed.strip_prefix(UPPER_OF_HOME).ok().filter(|rest| home.place.join(rest).exists())
     }
 
     /// The working directory of programs, unless that is [`DATA`].
@@ -54,9 +72,17 @@ impl Overlays {
     }
 
     pub(crate) fn hides(&self, path: &Path) -> bool {
-        self.project()
-            .and_then(|project| path.strip_prefix(project).ok())
-            .is_some_and(|it| it.starts_with(RUNS))
+        let in_project = self.project().and_then(|project| path.strip_prefix(project).ok());
+        in_project.is_some_and(|it| it.starts_with(RUNS)) || self.shown_of_home(path) == Shown::Nothing
+    }
+
+    /// Whether a real directory may have names that must not be listed.
+    pub(crate) fn hides_in(&self, directory: &Path) -> bool {
+        self.project() == Some(directory) || self.shown_of_home(directory) == Shown::Part
+    }
+
+    fn shown_of_home(&self, path: &Path) -> Shown {
+        self.home.as_ref().map_or(Shown::Whole, |home| home.shown(path))
     }
 
     /// The overlay that has a path, and the path in its upper directory.

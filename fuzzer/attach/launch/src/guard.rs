@@ -17,13 +17,17 @@ const PROBE_BYTES: usize = 64 << 10;
 
 /// A folder for the nodes of a run, and a process group in which they run. Both are removed when this value
 /// is dropped or this process is killed.
-pub(crate) struct Guard {
+pub struct Guard {
     process: Child,
     folder: PathBuf,
 }
 
 impl Guard {
-    pub(crate) fn start() -> io::Result<Self> {
+    /// Makes the folder, and starts the process that leads the group.
+    ///
+    /// # Errors
+    /// The folder or the process cannot be made.
+    pub fn start() -> io::Result<Self> {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let folder = loop {
             let count = COUNT.fetch_add(1, Ordering::Relaxed);
@@ -56,12 +60,15 @@ impl Guard {
     }
 
     /// The folder of a node.
-    pub(crate) fn folder(&self, name: &str) -> PathBuf {
+    pub fn folder(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }
 
     /// Checks that the folder is still writable, and its disk not full.
-    pub(crate) fn probe(&self) -> io::Result<()> {
+    ///
+    /// # Errors
+    /// A file cannot be written there.
+    pub fn probe(&self) -> io::Result<()> {
         let file = self.folder.join("probe");
         let written = fs::write(&file, vec![1; PROBE_BYTES]);
         let _ = fs::remove_file(file);
@@ -69,13 +76,13 @@ impl Guard {
     }
 
     /// The process group in which nodes must run.
-    pub(crate) fn group(&self) -> Pid {
+    pub fn group(&self) -> Pid {
         Pid::from_child(&self.process)
     }
 }
 
 /// Adds the folder's path and a remedy to a write error.
-pub(crate) fn unwritable(folder: &Path, error: &io::Error) -> io::Error {
+pub fn unwritable(folder: &Path, error: &io::Error) -> io::Error {
     let text =
         format!("cannot write to {}: {error}; TMPDIR says where nodes keep their files", folder.display());
     io::Error::new(error.kind(), text)

@@ -1,0 +1,144 @@
+//! The environment variables of programs. A setting takes one from the user's shell as `{env:NAME}`, so files
+//! hold only the name. The values may be secrets, so they are also kept out of what misrule quotes.
+
+use misrule_world::programs::{MAY_LACK_VARIABLES, TYPED_PREFIX, VARIABLE_START};
+use std::borrow::Cow;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::env;
+use std::ffi::OsString;
+use std::fmt::{self, Display};
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+use std::sync::{PoisonError, RwLock};
+
+/// Programs get only the variables that find their code, so that a replay does not depend on the shell.
+const INHERITED: [&str; 24] = [
+    "PATH",
+    "LD_LIBRARY_PATH",
+    "PYTHONPATH",
+    "PYTHONHOME",
+    "PYTHONUSERBASE",
+    "PYENV_ROOT",
+    "PYENV_VERSION",
+    "NODE_PATH",
+    "VOLTA_HOME",
+    "GEM_HOME",
+    "GEM_PATH",
+    "RUBYLIB",
+    "RBENV_VERSION",
+    "JAVA_HOME",
+    "CLASSPATH",
+    "PERL5LIB",
+    "ERL_LIBS",
+    "LUA_PATH",
+    "LUA_CPATH",
+    "DOTNET_ROOT",
+    "RUSTUP_HOME",
+    "RUSTUP_TOOLCHAIN",
+    "ASDF_DATA_DIR",
+    "MISE_DATA_DIR",
+];
+const FIXED: [(&str, &str); 3] = [("LANG", "C.UTF-8"), ("TZ", "UTC"), ("USER", "nobody")];
+/// A shorter value, such as `1` or `leader`, also occurs by chance, and hiding it would garble logs.
+const SECRET_BYTES_MIN: usize = 8;
+
+/// Each line of the values that settings have taken, longest first, with the name of its variable. Like the
+/// environment that they come from, they belong to the whole process.
+static SECRETS: RwLock<BTreeMap<(Reverse<usize>, String), String>> = RwLock::new(BTreeMap::new());
+
+/// The variables that every program has.
+pub fn common_variables() -> impl Iterator<Item = (&'static str, OsString)> {
+    let inherited = INHERITED.into_iter().filter_map(|name| Some((name, env::var_os(name)?)));
+    inherited.chain(FIXED.map(|(name, value)| (name, value.into())))
+}
+
+/// The places in which those variables let programs look for their code.
+pub(crate) fn search_paths() -> Vec<PathBuf> {
+    let values: Vec<OsString> = INHERITED.into_iter().filter_map(env::var_os).collect();
+    values.iter().flat_map(env::split_paths).filter(|path| path.is_absolute()).collect()
+}
+
+/// Checks that a key of the setting `env` can name a variable.
+///
+/// # Errors
+/// It cannot.
+pub fn check_variable(name: &str) -> Result<(), String> {
+    let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    if is_name { Ok(()) } else { Err(format!("`{name}` is no name of a variable")) }
+}
+
+/// Replaces each `{env:NAME}` by the value that the command line or the shell has for it. `fill` may change
+/// that value.
+///
+/// # Errors
+/// A variable is not set, or its name is malformed.
+pub fn with_variables(mut text: &str, fill: impl Fn(String) -> String) -> Result<String, String> {
+    let mut filled = String::new();
+    while let Some((before, after)) = text.split_once(VARIABLE_START) {
+        filled += before;
+        // `${env:NAME}` is the syntax of other programs.
+        if before.ends_with('$') {
+            filled += VARIABLE_START;
+            text = after;
+            continue;
+        }
+        let (name, rest) = after.split_once('}').ok_or(format!("`{VARIABLE_START}` is not closed"))?;
+        let value = fill(value_of(name)?);
+        let lines = value.lines().filter(|line| line.len() >= SECRET_BYTES_MIN);
+        let mut secrets = SECRETS.write().unwrap_or_else(PoisonError::into_inner);
+        secrets.extend(lines.map(|line| ((Reverse(line.len()), line.to_owned()), name.to_owned())));
+        filled += &value;
+        text = rest;
+    }
+    Ok(filled + text)
+}
+
+fn value_of(name: &str) -> Result<String, String> {
+    check_variable(name)?;
+    match env::var_os(format!("{TYPED_PREFIX}{name}")).or_else(|| env::var_os(name)) {
+        Some(value) => value.into_string().map_err(|_| format!("the variable {name} is not UTF-8")),
+        None if MAY_LACK_VARIABLES.load(Ordering::Relaxed) => Ok(String::new()),
+        None => Err(format!("the variable {name} is not set; only its name is recorded, so export it")),
+    }
+}
+
+/// The text with `{env:NAME}` in place of each value that a setting has taken from a variable.
+pub fn without_secrets(text: &str) -> Cow<'_, str> {
+    let mut text = Cow::Borrowed(text);
+    for ((_, value), name) in SECRETS.read().unwrap_or_else(PoisonError::into_inner).iter() {
+        if text.contains(value) {
+            text = text.replace(value, &format!("{VARIABLE_START}{name}}}")).into();
+        }
+    }
+    text
+}
+
+/// Like [`without_secrets`], for a text that may never be printed.
+pub struct WithoutSecrets<T>(pub T);
+
+impl<T: Display> Display for WithoutSecrets<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&without_secrets(&self.0.to_string()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{with_variables, without_secrets};
+
+    #[test]
+    fn a_value_is_filled_in_by_its_name_and_hidden_again() {
+        let fill = |text| with_variables(text, |_| "the first line\nshort".to_owned());
+        assert_eq!(fill("a{env:PATH}b ${env:X} {x}").unwrap(), "athe first line\nshortb ${env:X} {x}");
+        assert_eq!(without_secrets("is the first line short"), "is {env:PATH} short");
+        for (text, error) in [
+            ("{env:NOBODY_SETS_THIS}", "the variable NOBODY_SETS_THIS is not set"),
+            ("{env:PATH", "is not closed"),
+            ("{env:A=B}", "`A=B` is no name"),
+            ("{env:}", "`` is no name"),
+        ] {
+            assert!(fill(text).unwrap_err().contains(error), "{text}");
+        }
+    }
+}
