@@ -114,6 +114,54 @@ fn a_failure_that_ends_its_process_is_compared_too() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn this_very_executable_excuses_nothing() {
+    let folder = Folder::new("itself");
+    std::os::unix::fs::symlink(PROGRAM, folder.at("base")).unwrap();
+    let told = folder.json(&format!("{GATE} --set bug=ignore-no-vote --steps 6000 --workers 1"));
+    assert_all(&told, "fail", "the same file as this build");
+}
+
+/// A Maelstrom program that changes what it echoes.
+const NODE: &str = r#"#!/bin/sed -uf
+s/"src"/"x"/; s/"dest"/"src"/; s/"x"/"dest"/; s/msg_id/in_reply_to/
+s/"type":"\([a-z]*\)"/"type":"\1_ok"/; s/echo":"/&x/"#;
+
+#[test]
+#[ignore = "slow"]
+fn a_base_excuses_a_failure_only_if_its_nodes_ran_their_own_code() {
+    const SAME: &str = "its nodes ran the same files";
+    let folder = Folder::new("sources");
+    for path in ["installed", "change/node", "base/node"] {
+        folder.write_script(path, "");
+        folder.write(path, NODE);
+    }
+    let [installed, changed] = ["installed", "change/node"].map(|path| folder.at(path).display().to_string());
+    for (script, time, says) in [
+        ("exec \"${0%/*}/node\"", "simulated", "has this failure too"),
+        ("\"${0%/*}/node\" | cat", "simulated", "has this failure too"),
+        ("\"${0%/*}/node\"; exit", "real", "has this failure too"),
+        (&format!("exec {installed}"), "simulated", SAME),
+        (&format!("here=$(pwd); {installed}; exit"), "simulated", SAME),
+        (&format!("{installed}; exit"), "real", SAME),
+        (&format!("exec {changed}"), "simulated", SAME),
+        (&format!("{changed} | sed -uf \"${{0%/*}}/pass.sh\""), "simulated", "in place of their own copy"),
+    ] {
+        for project in ["change", "base"] {
+            let settings = format!("set = {{ node = 'sh start.sh', nodes = 1, time = '{time}' }}");
+            folder.write(format!("{project}/misrule.toml"), format!("[n]\ntarget = 'echo'\n{settings}"));
+            folder.write(format!("{project}/start.sh"), script);
+            folder.write(format!("{project}/pass.sh"), "");
+        }
+        let mut gate = folder.command("fuzz n --against ../base --seed 1 --executions 1 --workers 1 --json");
+        let told = json(&gate.current_dir(folder.at("change")).output().unwrap());
+        let failure = &told["failures"][0];
+        assert!(failure["base"].as_str().unwrap().contains(says), "{script}: {told}");
+        assert_eq!(failure["on_base"], says == "has this failure too", "{script}: {told}");
+    }
+}
+
+#[test]
 fn a_base_that_cannot_answer_is_refused_before_the_search() {
     for (script, base, says) in [
         ("", "gone", "--against gone: No such file"),

@@ -187,8 +187,16 @@ fn the_base_of_a_server_is_the_project_before_the_change() {
     let described = base.read("misrule.toml");
     project.write("misrule.toml", &shared);
     base.write("misrule.toml", &shared);
-    let warned = gate();
-    assert!(warned.to_string().contains("the base has started the same programs"), "{warned}");
+    let same = gate();
+    assert!(same["verdict"] == "fail" && same.to_string().contains("ran the same files"), "{same}");
+    // The base's own start script leads to that server too.
+    let command = format!("{} -S {}", project.python, base.folder.at("shared.py").display());
+    for copy in [&project, &base] {
+        copy.write("start.py", &format!("import os\nos.system('{command} lazy')"));
+        copy.write("misrule.toml", &own.replace("s.py", "start.py"));
+    }
+    let same = gate();
+    assert!(same["verdict"] == "fail" && same.to_string().contains("ran the same files"), "{same}");
     project.write("misrule.toml", &own);
     base.write("misrule.toml", &described);
     // The base runs its own copy of the server.

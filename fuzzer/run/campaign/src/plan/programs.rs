@@ -128,7 +128,7 @@ fn named(session: &Session<'_>, command: &str) -> Vec<PathBuf> {
     paths
 }
 
-fn is_code(path: &Path) -> bool {
+pub(crate) fn is_code(path: &Path) -> bool {
     let is_executable =
         || path.metadata().is_ok_and(|found| found.is_dir() || found.permissions().mode() & 0o111 != 0);
     if path.extension().is_some() {
@@ -138,7 +138,7 @@ fn is_code(path: &Path) -> bool {
     }
 }
 
-fn has_ending(path: &Path, endings: &[&str]) -> bool {
+pub(crate) fn has_ending(path: &Path, endings: &[&str]) -> bool {
     path.extension().is_some_and(|ending| endings.iter().any(|known| ending == *known))
 }
 

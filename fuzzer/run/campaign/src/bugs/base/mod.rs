@@ -2,14 +2,15 @@
 //!
 //! The base runs as another process, and answers through `regress --repair`. So a change may also upgrade
 //! misrule, unless the base cannot read this build's schedules. Then it excuses nothing, and says why.
+//! Nor does a base that runs the very code under test, since it has every failure.
 
 mod likeness;
 mod process;
+mod sources;
 
 pub(crate) use process::WAIT_MAX;
 
 use crate::plan::Plan;
-use crate::plan::programs;
 use misrule_engine::bugs::OnBase;
 use misrule_engine::{Failure, Source};
 use misrule_files::described::Tie;
@@ -18,9 +19,11 @@ use misrule_host::exit::Error;
 use misrule_host::project;
 use misrule_host::session::Session;
 use misrule_search::Effort;
-use process::Runner;
+use process::{Answer, Runner};
 use serde::{Deserialize, Serialize};
+use sources::{Sources, are_same};
 use std::path::Path;
+use std::sync::OnceLock;
 
 /// The build before a change.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -28,8 +31,19 @@ pub(crate) struct Base {
     runner: Runner,
     /// The campaign whose server the base's `misrule.toml` describes.
     tie: Option<Tie>,
-    /// Whether the nodes' commands name no file of the project, so that the base starts the same programs.
-    pub(crate) shares_programs: bool,
+    code: Code,
+    /// Is set once the base's nodes have run code of their own.
+    #[serde(skip)]
+    is_apart: OnceLock<()>,
+}
+
+/// Where the base's code under test comes from.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Code {
+    OwnExecutable,
+    ThisExecutable,
+    /// Its nodes are programs. This runs the changed project, whose nodes must run other files.
+    Programs(Runner),
 }
 
 impl Base {
@@ -39,6 +53,15 @@ impl Base {
         let refused = |why: String| Error::Usage(format!("--against {given}: {why}"));
         let path = session.at(Path::new(given)).canonicalize().map_err(|error| refused(error.to_string()))?;
         let is_directory = path.is_dir();
+        let hang_after = plan.options.limits.hang_after;
+        let code = match &session.program {
+            Some(own) if is_directory => {
+                let changed = project::whole_path(session, plan.options.project());
+                Code::Programs(Runner::new(own.clone(), changed, hang_after))
+            }
+            Some(own) if are_same(own, &path) => Code::ThisExecutable,
+            _ => Code::OwnExecutable,
+        };
         let (program, directory) = match &session.program {
             _ if !is_directory && plan.target.capabilities().starts_programs => {
                 let why = "the nodes are programs of their own, so name the base's copy of the project";
@@ -55,11 +78,10 @@ impl Base {
             }
             None => return Err(refused("there is no program to start".to_owned())),
         };
-        let runner = Runner::new(program, directory, plan.options.limits.hang_after);
+        let runner = Runner::new(program, directory, hang_after);
         runner.check(plan.target.name).map_err(refused)?;
         let named = plan.options.named.as_ref().filter(|_| plan.target.is_of_servers());
-        let shares_programs = is_directory && !has_own_programs(session, plan);
-        Ok(Some(Self { runner, tie: named.map(|named| named.tie.clone()), shares_programs }))
+        Ok(Some(Self { runner, tie: named.map(|named| named.tie.clone()), code, is_apart: OnceLock::new() }))
     }
 
     /// Runs a failure's shortest schedule on the base. It waits for the answer while `goes_on` says so.
@@ -92,8 +114,9 @@ impl Base {
         if Source::of(&failure.violation) == Some(Source::Panic) {
             text = format!("{text}# {}\n", failure.violation.message.lines().next().unwrap_or_default());
         }
-        let answer = self.runner.regress(&text, effort, saver.target.is_of_servers(), goes_on)?;
-        Ok(match &*answer.outcome {
+        let is_of_servers = saver.target.is_of_servers();
+        let answer = self.runner.regress(&text, effort, is_of_servers, goes_on)?;
+        let on_base = match &*answer.outcome {
             "fails-as-recorded" => OnBase::Same,
             "repaired" if likeness::is_alike(failure, &names, &answer.schedule)? => OnBase::Similar,
             "repaired" | "fails-otherwise" => OnBase::FailsOtherwise,
@@ -102,7 +125,28 @@ impl Base {
             }
             "passes-now" | "updated" | "drifted" => OnBase::Passes,
             _ => OnBase::Unknown(answer.text),
-        })
+        };
+        if on_base.has_failure() && self.is_apart.get().is_none() {
+            let run = |changed: &Runner| changed.regress(&text, Effort::Replay, is_of_servers, goes_on);
+            self.check_apart(&answer.sources, run)?;
+            _ = self.is_apart.set(());
+        }
+        Ok(on_base)
+    }
+
+    /// Says why the base has not run code of its own, if it has not. `run` replays the same schedule.
+    fn check_apart(
+        &self,
+        sources: &Sources,
+        run: impl FnOnce(&Runner) -> Result<Answer, String>,
+    ) -> Result<(), String> {
+        match &self.code {
+            Code::OwnExecutable => Ok(()),
+            Code::ThisExecutable => Err("it is the same file as this build".to_owned()),
+            Code::Programs(changed) => {
+                sources.check_apart(&run(changed)?.sources, [self.runner.directory(), changed.directory()])
+            }
+        }
     }
 }
 
@@ -117,9 +161,4 @@ fn check_directory(session: &Session<'_>, plan: &Plan<'_>, directory: &Path) -> 
         return Err(format!("it has no {}; name the base's copy of the project", project::FILE));
     }
     Ok(())
-}
-
-fn has_own_programs(session: &Session<'_>, plan: &Plan<'_>) -> bool {
-    let files = programs::of_nodes(session, plan);
-    files.keys().any(|path| Path::new(path).is_relative())
 }

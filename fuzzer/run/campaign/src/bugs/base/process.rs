@@ -1,8 +1,10 @@
 //! Starts the commands of the base build, and reads their answers.
 
+use super::sources::Sources;
 use misrule_host::clock::{Stopwatch, pause};
 use misrule_host::{interrupt, project};
 use misrule_search::Effort;
+use misrule_world::programs::SOURCES_FILE;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -17,6 +19,8 @@ const REPAIR_TIME: &str = "10s";
 /// A command that takes longer is killed. The neighbors of a server each start its cluster.
 pub(crate) const WAIT_MAX: Duration = Duration::from_mins(10);
 const POLL_EVERY: Duration = Duration::from_millis(2);
+/// The file in a command's scratch directory that gets the sources of its nodes.
+const SOURCES: &str = "sources";
 
 /// How to run the base.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -34,6 +38,8 @@ pub(super) struct Answer {
     /// The text of the schedule afterwards.
     #[serde(skip)]
     pub(super) schedule: String,
+    #[serde(skip)]
+    pub(super) sources: Sources,
 }
 
 #[derive(Deserialize)]
@@ -52,6 +58,10 @@ fn problem(ended: &Output) -> String {
 impl Runner {
     pub(super) fn new(program: PathBuf, directory: PathBuf, hang_after: Duration) -> Self {
         Self { program: program.into(), directory: directory.into(), hang_after }
+    }
+
+    pub(super) fn directory(&self) -> &Path {
+        self.directory.as_ref()
     }
 
     /// Says why the base cannot run this target, if it cannot.
@@ -87,6 +97,9 @@ impl Runner {
         Ok(Answer {
             text: answer.text.replace(&*path, "the schedule"),
             schedule: fs::read_to_string(&file).map_err(|error| error.to_string())?,
+            sources: Sources::parse(
+                &fs::read(scratch.path().join(SOURCES)).map_err(|error| error.to_string())?,
+            ),
             ..answer
         })
     }
@@ -99,9 +112,10 @@ impl Runner {
         arguments: &[&str],
         goes_on: &mut dyn FnMut() -> bool,
     ) -> io::Result<Output> {
-        let [out, err] = ["out", "err"].map(|name| scratch.join(name));
+        let [out, err, sources] = ["out", "err", SOURCES].map(|name| scratch.join(name));
+        File::create(&sources)?;
         let mut command = Command::new(&self.program);
-        command.args(arguments).current_dir(&self.directory).stdin(Stdio::null());
+        command.args(arguments).current_dir(&self.directory).env(SOURCES_FILE, sources).stdin(Stdio::null());
         // A worker has inherited the directory of the changed scripts.
         project::pass_scripts(&mut command, &[self.directory.clone().into()]);
         let mut child = command.stdout(File::create(&out)?).stderr(File::create(&err)?).spawn()?;
