@@ -69,6 +69,7 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     arguments.bug.as_ref().map_or(Ok(()), |bug| check_name("--bug", bug))?;
     let given = Path::new(&arguments.failure);
+    super::unset::allow_if_unneeded(session, given)?;
     let is_run = session.at(given).join(MANIFEST).exists();
     let sources = if is_run {
         new_failures(arguments, session, given)?

@@ -52,9 +52,6 @@ use std::ffi::OsString;
 pub(crate) struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// The failure or the run that `keep` is given.
-    #[arg(skip)]
-    kept: Option<String>,
 }
 
 // Each command needs a place in `help::GROUPS`.
@@ -96,16 +93,11 @@ impl Cli {
     pub(crate) fn parse_line(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let mut program = help::arranged(Self::command());
         let mut matches = program.try_get_matches_from_mut(arguments)?;
-        let kept = matches.subcommand_matches("keep").and_then(|it| it.get_one::<String>("failure")).cloned();
-        let cli = Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))?;
-        Ok(Self { kept, ..cli })
+        Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
     }
 
     /// Runs the command and returns its exit code. `named` is the campaign that its options come from.
     pub(crate) fn run(&self, session: &mut Session<'_>, named: Option<Named>) -> Result<u8, Error> {
-        if let Some(given) = &self.kept {
-            unset::allow_if_unneeded(session, given.as_ref())?;
-        }
         match &self.command {
             Command::New(arguments) => new::run(arguments, session),
             Command::List(arguments) => list::run(arguments, session),
