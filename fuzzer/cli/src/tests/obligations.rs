@@ -46,7 +46,7 @@ impl System for Register {
         match (self.flaw.as_str(), operation == READ) {
             ("mute", _) | ("ignores-reads", true) => {}
             ("refuses", _) | ("refuses-reads", true) | ("refuses-writes", false) => {
-                cx.answer(call, Answer::Failed)
+                cx.answer(call, Answer::Failed);
             }
             (_, true) => cx.answer(call, value.0.map_or(Answer::Nothing, Answer::Number)),
             (_, false) => {

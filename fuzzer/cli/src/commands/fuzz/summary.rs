@@ -89,11 +89,7 @@ impl CampaignSummary<'_> {
         // The macro takes no more fields.
         object["faults_untested"] = untested(summary, plan).into();
         object["obligations"] = self.0.account.json();
-        if let Some(servers) = &self.0.servers {
-            object["calls"]["overlapping"] = servers.overlapping.into();
-            object["functions"] = self.functions();
-            object["exits"] = json!(servers.app_exits);
-        }
+        self.add_servers(&mut object);
         object["scenario"] = json!(self.0.reach().map(|reach| reach.as_json()));
         object["bugs"] = json!(self.0.bugs);
         object["pruned"] = self.0.pruned.into();
@@ -103,6 +99,14 @@ impl CampaignSummary<'_> {
         object["varied"] = varied::as_json(&plan.search.varied, summary);
         self.add_time(&mut object);
         object
+    }
+
+    /// The fields that only servers have.
+    fn add_servers(&self, object: &mut Value) {
+        let Some(servers) = &self.0.servers else { return };
+        object["calls"]["overlapping"] = servers.overlapping.into();
+        object["functions"] = self.functions();
+        object["exits"] = json!(servers.app_exits);
     }
 
     /// For each package of the servers, how many of its functions have run.

@@ -284,7 +284,7 @@ pub(crate) fn replay_saved(
     saved::each(session, plan, directory, &mut |saved| {
         match saved {
             Saved::Own { path, text, mut loaded } => {
-                obligations.extend(result.add_saved(plan, path, text, &mut loaded)?.map(unmet))
+                obligations.extend(result.add_saved(plan, path, text, &mut loaded)?.map(unmet));
             }
             Saved::Skipped(why) => result.skipped.push(why),
             Saved::Unknown(why) => obligations.push(unmet(why).unasked()),

@@ -40,6 +40,7 @@ impl Verdict {
 
 /// All that a verdict follows from.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, which `verdict` ranks")]
 pub struct Account {
     pub(crate) is_interrupted: bool,
     pub(crate) has_failed: bool,
