@@ -71,7 +71,9 @@ def night(crate: str, release: str, project: Path, seed: int) -> Path:
     flags = (f"--time={NIGHT_SECONDS}s", f"--seed={seed}", "--stop-after=0", "--no-minimize", f"--corpus={corpus}")
     fuzz(crate, release, project, *flags)
     minimize = [program(crate, release), "corpus", "minimize", str(corpus), "--workers=1"]
-    subprocess.run(minimize, cwd=project, capture_output=True, check=True)
+    done = subprocess.run(minimize, cwd=project, capture_output=True, check=False)
+    if done.returncode not in (0, 1, 2):
+        done.check_returncode()
     return corpus
 
 

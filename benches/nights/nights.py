@@ -28,7 +28,7 @@ def fuzz(command: list[str], project: Path, out: Path) -> list[Usage]:
         while campaign.poll() is None:
             samples.append(usage(campaign.pid))
             time.sleep(1)
-    if campaign.returncode not in (0, 1):
+    if campaign.returncode not in (0, 1, 2):
         raise SystemExit(f"{command}: exit code {campaign.returncode}")
     return samples
 

@@ -66,7 +66,7 @@ def campaign(program: Path, flags: list[str], directory: Path, budget: float) ->
         clock.write_text(str(spent))
         if done.returncode == INTERRUPTED:
             sys.exit(f"stopped after {spent:.0f} CPU seconds")
-        if done.returncode not in (0, 1):
+        if done.returncode not in (0, 1, 2):
             sys.exit(f"exit code {done.returncode}: {done.stdout}")
         if spent >= budget:
             return json.loads(done.stdout), spent
@@ -82,7 +82,7 @@ def server_campaigns(program: Path, flags: list[str], directory: Path, budget: f
             own = [f"--seed={seed}", f"--out={kept.with_suffix('')}", f"--time={math.ceil(budget) + 30}s"]
             command = [str(program), "fuzz", *flags, *own, "--stop-after=0", "--workers=1", "--quiet", "--json"]
             done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
-            if done.returncode not in (0, 1, INTERRUPTED):
+            if done.returncode not in (0, 1, 2, INTERRUPTED):
                 sys.exit(f"exit code {done.returncode}: {done.stdout}")
             kept.write_text(json.dumps([json.loads(done.stdout), cpu_seconds() - began]))
             if done.returncode == INTERRUPTED:

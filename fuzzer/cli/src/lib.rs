@@ -10,8 +10,7 @@
 //! | --- | --- |
 //! | `lab` | the commands `experiment`, `report` and `lens` |
 //! | `redis` | campaigns on several machines: `fuzz --join`, `pull`, `status URL` |
-//! | `tla` | TLA+ specifications: `--spec`, `spec check`, `model check` of a module, and [`Campaign::spec`]
-//! in tests |
+//! | `tla` | TLA+ specifications: `--spec`, `spec check`, `model check` of a module, [`Campaign::spec`] |
 //! | `tls` | `redis`, with `rediss://` addresses |
 //!
 //! `lab`, `redis` and `tla` are on by default.

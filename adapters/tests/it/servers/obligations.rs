@@ -67,7 +67,13 @@ fn no_way_to_check_nothing_passes_on_an_application() {
     let mut alone =
         application("", "db").with("nodes", &1).with("node", &"sleep infinity").with("tests", &"true");
     alone.settings.remove("roles");
-    lacks(&alone.with("kind", &"app"), "--faults none", "tests");
+    let alone = alone.with("kind", &"app");
+    lacks(&alone, "--faults none", "tests");
+    let listens = format!("{} listens.py", alone.python);
+    let alone = alone.with("node", &listens);
+    lacks(&alone, "--faults none", "tests");
+    let asks = "bash -c 'exec 3<>/dev/tcp/127.0.0.1/80 && echo hello >&3 && read -r line <&3'";
+    assert_eq!(unmet(&alone.with("tests", &asks), "--faults none"), ("pass".to_owned(), Vec::new()));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 use crate::config::{Config, Kind, NodeConfig};
 use crate::node::NodeStep;
+use misrule_kernel::State;
 use misrule_kernel::net::{Body, Packet};
 use misrule_world::ServerCounts;
 use std::collections::BTreeMap;
@@ -19,8 +20,8 @@ fn count(counts: &mut BTreeMap<String, u64>, name: &str) {
     *counts.entry(name.to_owned()).or_default() += 1;
 }
 
-/// Counts the roles of a new execution. A client or tests on an application's own node may reach it without a
-/// packet, and they have their own counts.
+/// Counts the roles of a new execution. A client or tests on an application's own node may reach it through a
+/// Unix socket, and they have their own counts.
 pub(crate) fn begin(config: &Config, counts: &mut ServerCounts) {
     let firsts = (0..).zip(&config.nodes).filter(|(at, node)| node.first_of_role == *at);
     let alone = firsts.map(|(_, node)| node).filter(|node| node.client.is_none() && node.commands.is_empty());
@@ -29,16 +30,31 @@ pub(crate) fn begin(config: &Config, counts: &mut ServerCounts) {
 
 impl NodeStep<'_> {
     /// Counts a packet that this node sends.
-    pub(crate) fn count_activity(&mut self, packet: &Packet) {
+    pub(crate) fn count_sent(&mut self, packet: &Packet) {
+        if matches!(packet.body, Body::Data(_) | Body::Datagram { .. }) {
+            self.count_as_active();
+        }
+    }
+
+    /// Counts the connections that this node has accepted since the last call.
+    pub(crate) fn count_accepted(&mut self) {
+        if self.config.node(self.node.me).kind != Some(Kind::App) {
+            return;
+        }
+        let accepted = self.node.machine.with(State::take_accepted);
+        self.execution.server_counts.accepted_by_apps += accepted;
+        if accepted > 0 {
+            self.execution.suite.has_reached_app = true;
+            self.count_as_active();
+        }
+    }
+
+    fn count_as_active(&mut self) {
         let me = self.node.me;
-        let execution = &mut *self.execution;
-        let is_accept = packet.body == Body::Accept;
-        execution.suite.has_been_accepted |= is_accept;
-        let Some(name) = name(self.config.node(me)) else { return };
-        execution.server_counts.accepted_by_apps += u64::from(is_accept);
-        let is_active = is_accept || matches!(packet.body, Body::Data(_) | Body::Datagram { .. });
-        if is_active && !std::mem::replace(&mut execution.record(me).has_been_active, true) {
-            count(&mut execution.server_counts.active_apps, name);
+        if let Some(name) = name(self.config.node(me))
+            && !std::mem::replace(&mut self.execution.record(me).has_been_active, true)
+        {
+            count(&mut self.execution.server_counts.active_apps, name);
         }
     }
 

@@ -43,6 +43,8 @@ impl NodeStep<'_> {
             self.execution.excuses.blame.suspect_after_fault(STOP_FAULTS);
         }
         if prefix == Prefix::Suite {
+            self.count_accepted();
+            self.execution.suite.has_reached_app = false;
             self.execution.suite.failure = None;
         }
         let started = Started { node, slot, operation, name, prefix, seed, is_after_faults };
@@ -88,6 +90,7 @@ impl NodeStep<'_> {
 
     /// `how` describes the exit, with the end of the command's output.
     pub(crate) fn template_command_ended(&mut self, slot: usize, status: ExitStatus, how: &str) {
+        self.count_accepted();
         let me = self.node.me;
         let execution = &mut *self.execution;
         let Some(started) = execution.commands.end(me, slot) else { return };
@@ -101,7 +104,7 @@ impl NodeStep<'_> {
             report_operator(name, true);
             // A test runner also exits with 0 if it has skipped all tests.
             let has_talked = if self.config.node(me).has_server() {
-                execution.suite.has_been_accepted
+                execution.suite.has_reached_app
             } else {
                 execution.suite.has_sent || self.config.nodes.len() == 1
             };

@@ -140,7 +140,7 @@ impl NodeStep<'_> {
 
     fn transmit(&mut self, to: NodeId, mut packet: Packet) {
         self.record_sent(&packet);
-        self.count_activity(&packet);
+        self.count_sent(&packet);
         let me = self.node.me;
         let execution = &mut *self.execution;
         match &packet.body {
@@ -179,6 +179,7 @@ impl NodeStep<'_> {
     /// Puts the node's outgoing packets on the links, and reports its timers to the world.
     fn end(&mut self) {
         self.record_end();
+        self.count_accepted();
         let (sent, mut given_up) =
             self.node.machine.with(|state| (state.sent().collect::<Vec<_>>(), state.take_timed_out()));
         // The peer of a connection that has timed out gets a reset only if it probes.

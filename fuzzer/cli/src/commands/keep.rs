@@ -279,7 +279,8 @@ fn add_comment(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path, co
 
 fn copy(session: &mut Session<'_>, kept: &Path, text: &str) -> Result<(), Error> {
     if let Some(copy) = copy_beside(session, kept, text) {
-        session.warn(&format!("{} already has this schedule; delete one of the two", copy.display()))?;
+        let advice = "delete one of the two, also from `schedules` in the file of its bug";
+        session.warn(&format!("{} already has this schedule; {advice}", copy.display()))?;
     }
     let path = session.at(kept);
     path.parent().map_or(Ok(()), std::fs::create_dir_all)?;

@@ -18,6 +18,9 @@ pub(super) struct Arguments {
     /// New directory for the failures [default: runs/TARGET/UTC-ID]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Pass although this obligation is not met, as with `fuzz`; can be repeated
+    #[arg(long, value_name = "NAME")]
+    waive: Vec<String>,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -26,6 +29,6 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let start = fuzz::start(arguments.out.clone());
     let audience = fuzz::audience(arguments.json);
-    let finished = misrule_campaign::pull(session, &arguments.url, start, audience)?;
+    let finished = misrule_campaign::pull(session, &arguments.url, start, arguments.waive.clone(), audience)?;
     fuzz::print(session, &finished)
 }

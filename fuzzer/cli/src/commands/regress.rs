@@ -165,6 +165,13 @@ fn list(session: &mut Session<'_>, folder: PathBuf) -> Result<(Vec<PathBuf>, Vec
     }
     let files = schedules_below(session, &folders)?;
     let bugs = bugs_of(session, &files)?;
+    for bug in &bugs {
+        if bug.schedule_paths().all(|path| session.at(&path).exists()) {
+            continue;
+        }
+        let advice = "restore it, or take it out of `schedules`";
+        writeln!(session.err, "note: {} lists a schedule that does not exist; {advice}", bug.path.display())?;
+    }
     Ok((files, bugs))
 }
 

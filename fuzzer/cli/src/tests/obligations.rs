@@ -210,3 +210,16 @@ fn a_guard_that_is_missing_prevents_a_pass() {
     assert!(ran.code == 2 && unmet(&ran) == ["guards"] && !ran.out.contains("guards pass"), "{ran:?}");
     sandbox.run_with(&[register()], "regress").expect_out(65, "lost.schedule");
 }
+
+#[test]
+fn a_guard_that_has_drifted_prevents_a_pass() {
+    let bug = "format = 1\nstate = \"fixed\"\nschedules = [\"lost.schedule\"]\n";
+    let sandbox = Sandbox::with("corpus/register/lost.bug.toml", bug);
+    let header =
+        "misrule schedule 7\ntarget register 0.0.0\ncontract reorder,no-crash\nseed 1\nexpect pass\n";
+    for (step, code) in [("request 1 read client=1", 0), ("abandon client=1", 2)] {
+        sandbox.write("corpus/register/lost.schedule", &format!("{header}\n{step}\n"));
+        let ran = fuzz(&sandbox, &register(), "");
+        assert!(ran.code == code && ran.out.contains("guards pass") == (code == 0), "{ran:?}");
+    }
+}

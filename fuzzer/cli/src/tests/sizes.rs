@@ -64,10 +64,13 @@ impl System for Ring {
 struct AllHear {
     ring: Ring,
     before: Vec<Heard>,
+    undecided: u64,
 }
 
 impl Checker<Ring> for AllHear {
-    fn reset(&mut self, _: &Seen<'_, Ring>, _: &mut Report) {}
+    fn reset(&mut self, _: &Seen<'_, Ring>, _: &mut Report) {
+        self.undecided += u64::from(self.ring.quirk == "unsure");
+    }
 
     fn after(&mut self, seen: &Seen<'_, Ring>, _: &mut Report) {
         if let Choice::Recover { .. } | Choice::Restart { .. } = seen.choice {
@@ -80,7 +83,7 @@ impl Checker<Ring> for AllHear {
     }
 
     fn tally(&self) -> Tally {
-        Tally { undecided: vec![("order", (self.ring.quirk == "unsure").into())], ..Tally::default() }
+        Tally { undecided: vec![("order", self.undecided)], ..Tally::default() }
     }
 }
 
@@ -119,7 +122,7 @@ fn ring(quirk: &'static str, nodes: u64) -> Target {
         let timers = vec!["tick"; if quirk == "timers" { 33 } else { 1 }];
         let vocabulary = Vocabulary { nodes, kinds: vec!["Hello"], timers, ..Vocabulary::default() };
         let ring = Ring { vocabulary, quirk: quirk.to_owned() };
-        Ok((ring.clone(), AllHear { ring, before: Vec::new() }))
+        Ok((ring.clone(), AllHear { ring, before: Vec::new(), undecided: 0 }))
     })
     .version("1")
     .setting(Setting::integer("nodes", 1, 99, nodes, "nodes in the ring"))

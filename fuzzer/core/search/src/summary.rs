@@ -60,6 +60,8 @@ pub struct Summary {
     pub covered: Covered,
     /// The entries of the regression corpus that pass, although they record a failure.
     pub gone: BTreeSet<String>,
+    /// The entries that are to pass, and have checked nothing: they have drifted, or were inconclusive.
+    pub idle_guards: BTreeSet<String>,
     /// The counts of seed replays.
     pub seeds: SeedCounts,
     /// Where the seeds behave otherwise than recorded.
@@ -130,6 +132,7 @@ impl Summary {
         self.steps_returning += other.steps_returning;
         self.exhausted |= other.exhausted;
         self.gone.extend(other.gone.iter().cloned());
+        self.idle_guards.extend(other.idle_guards.iter().cloned());
         self.seeds.add(other.seeds);
         self.diff.add(&other.diff);
         self.covered.add(&other.covered);

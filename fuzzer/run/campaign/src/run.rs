@@ -1,7 +1,7 @@
 //! One campaign from its options to its verdict.
 
 use crate::bugs::base::{self, Base};
-use crate::bugs::{mistakes, standing};
+use crate::bugs::{Replayed, mistakes, standing};
 use crate::checkpoints::{self, Store};
 use crate::corpus::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::corpus::{self, Corpus};
@@ -183,6 +183,7 @@ pub fn pull<'a>(
     session: &mut Session<'a>,
     url: &str,
     start: Start,
+    waive: Vec<String>,
     audience: Audience,
 ) -> Result<Finished<'a>, Error> {
     let (target, theirs) = checkpoints::options_at(url)?;
@@ -190,6 +191,7 @@ pub fn pull<'a>(
         // `until` needs a number of failures.
         stop_after: if theirs.until.is_empty() { 0 } else { i32::MAX as usize },
         start,
+        waive,
         join: Some(url.to_owned()),
         audience,
         quiet: true,
@@ -437,7 +439,7 @@ fn conclude<'a>(
     }
     warnings.extend(errors.iter().map(Error::to_string));
     Finished {
-        bugs: standing(&corpus.bugs, &plan.search.bugs, &outcome.failures, &outcome.summary.gone),
+        bugs: standing(&corpus.bugs, &plan.search.bugs, &outcome.failures, &Replayed::of(&outcome.summary)),
         plan,
         steady,
         folder,

@@ -43,8 +43,8 @@ pub(crate) struct Suite {
     pub(crate) has_passed: bool,
     /// Whether its node has sent data to another one.
     pub(crate) has_sent: bool,
-    /// Whether any node has accepted a connection.
-    pub(crate) has_been_accepted: bool,
+    /// Whether an application has accepted a connection since its last run began.
+    pub(crate) has_reached_app: bool,
     /// How the last run has failed. `None` if it has passed, or still runs.
     pub(crate) failure: Option<String>,
 }

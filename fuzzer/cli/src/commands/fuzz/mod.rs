@@ -19,7 +19,7 @@ use std::path::PathBuf;
 /// Searches schedules for one that breaks the target, and minimizes what it finds
 ///
 /// First replays the schedules in corpus/TARGET. Failures recorded there are marked as known; any other is
-/// new, and one that is gone gives exit code 3. Only `regress` reports schedules that have drifted. Without a
+/// new, and one that is gone gives exit code 3. A guard that has drifted prevents a pass. Without a
 /// budget the campaign runs until a failure or Ctrl-C.
 #[derive(Debug, Args)]
 // Each flag needs a heading. `help::COMMON_OF_FUZZ` names those that `-h` shows.

@@ -232,6 +232,10 @@ impl TaskRunner<'_> {
         if expected.is_some() && replay.violation.is_none() {
             self.result.summary.gone.insert(entry.name.clone());
         }
+        let is_idle = !replay.drift.is_empty() || replay.inconclusive().is_some();
+        if entry.expect == Expectation::Pass && replay.violation.is_none() && is_idle {
+            self.result.summary.idle_guards.insert(entry.name.clone());
+        }
         if let Some((expected, now)) = expected.zip(replay.violation.as_ref()) {
             let text = format!("{} records {expected}; now it breaks {}", entry.name, now.property);
             let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);

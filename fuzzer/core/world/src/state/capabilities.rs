@@ -30,8 +30,7 @@ pub struct Capabilities {
     /// The nodes are unmodified servers, which a project describes. Only commands and reports read this. The
     /// engine and the search get what they need from `tactics`.
     pub is_of_servers: bool,
-    /// Users write the requests as settings. An operation that never succeeds is then a mistake in the
-    /// setup, and the campaign is inconclusive.
+    /// Users write the requests as settings.
     pub has_configured_requests: bool,
     /// Nodes may use random numbers that no choice can change, so executions need different seeds.
     pub has_own_randomness: bool,

@@ -16,7 +16,7 @@ pub(crate) use keep::FileBug;
 pub use keep::file;
 pub(crate) use mistakes::mistakes;
 pub(crate) use near::{Near, SearchNear};
-pub(crate) use standing::standing;
+pub(crate) use standing::{Replayed, standing};
 
 use misrule_engine::bugs::{Bench, Case};
 use misrule_files::schedules::Loaded;

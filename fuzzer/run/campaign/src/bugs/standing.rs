@@ -4,16 +4,31 @@ use misrule_engine::bugs::Bug;
 use misrule_engine::{Failure, Source};
 use misrule_files::bugs::BugFile;
 use misrule_files::status::{BugStatus, Stage};
+use misrule_search::Summary;
 use std::collections::BTreeSet;
 
-/// The status of each bug, after these failures. `open` has those that excuse failures, and `gone` the
-/// schedules that no longer fail.
+/// What the replays of the corpus have shown, besides failures.
+#[derive(Default)]
+pub(crate) struct Replayed {
+    gone: BTreeSet<String>,
+    idle_guards: BTreeSet<String>,
+}
+
+impl Replayed {
+    pub(crate) fn of(summary: &Summary) -> Self {
+        Self { gone: summary.gone.clone(), idle_guards: summary.idle_guards.clone() }
+    }
+}
+
+/// The status of each bug, after these failures. `open` has those that excuse failures. A bug does not count
+/// as fixed if one of its guards has checked nothing, so it is left out then.
 pub(crate) fn standing(
     files: &[BugFile],
     open: &[Bug],
     failures: &[Failure],
-    gone: &BTreeSet<String>,
+    replayed: &Replayed,
 ) -> Vec<BugStatus> {
+    let Replayed { gone, idle_guards } = replayed;
     let one = |file: &BugFile| {
         let name = file.name.clone();
         let is_of_entry = |failure: &Failure| {
@@ -29,7 +44,14 @@ pub(crate) fn standing(
         };
         let excused = failures.iter().filter(|failure| failure.excuse.bug() == Some(&name));
         let count = excused.map(|failure| failure.count).sum();
-        BugStatus { name, state, count, since: file.since.clone(), link: file.link.clone() }
+        let is_unproven = state == Stage::Fixed && idle_guards.iter().any(|path| file.lists(path));
+        (!is_unproven).then(|| BugStatus {
+            name,
+            state,
+            count,
+            since: file.since.clone(),
+            link: file.link.clone(),
+        })
     };
-    files.iter().map(one).collect()
+    files.iter().filter_map(one).collect()
 }

@@ -98,7 +98,11 @@ impl Corpus {
         // Nothing tells to which campaign a bug without any schedule belongs.
         if is_fixed && (has_own || is_bare) {
             let lists = |path: &PathBuf| {
-                format!("{} lists {}, which does not exist", bug.path.display(), path.display())
+                format!(
+                    "{} lists {}, which does not exist; restore it, or take it out of `schedules`",
+                    bug.path.display(),
+                    path.display()
+                )
             };
             self.unrun.extend(missing.iter().map(lists));
         }

@@ -16,17 +16,21 @@ const BEYOND_KNOWN: Demand = Demand::Percent(5);
 
 /// Those of a campaign without a new failure.
 pub(super) fn obligations(outcome: &Outcome, corpus: &Corpus) -> Vec<Obligation> {
-    let mut all: Vec<_> = guards(corpus).into_iter().chain(beyond_known(outcome)).collect();
+    let mut all: Vec<_> = guards(outcome, corpus).into_iter().chain(beyond_known(outcome)).collect();
     all.extend(outcome.failures.iter().filter_map(|failure| excuse(failure, &outcome.failures)));
     all.dedup_by(|one, other| one.lack == other.lack);
     all
 }
 
-fn guards(corpus: &Corpus) -> Option<Obligation> {
-    let run = corpus.runnable() as u64;
-    let all = run + corpus.unrun.len() as u64;
-    let lack = format!("a kept schedule did not run: {}", corpus.unrun.join("; "));
-    (all > 0).then(|| Obligation::new("guards", run, all, lack).needs(Demand::ALWAYS))
+fn guards(outcome: &Outcome, corpus: &Corpus) -> Option<Obligation> {
+    let idle = &outcome.summary.idle_guards;
+    let all = (corpus.runnable() + corpus.unrun.len()) as u64;
+    let drifted =
+        idle.iter().map(|path| format!("{path} has drifted or is inconclusive; run `regress --repair`"));
+    let reasons: Vec<String> = corpus.unrun.iter().cloned().chain(drifted).collect();
+    let lack = format!("not every kept schedule was checked: {}", reasons.join("; "));
+    let checked = all.saturating_sub(reasons.len() as u64);
+    (all > 0).then(|| Obligation::new("guards", checked, all, lack).needs(Demand::ALWAYS))
 }
 
 fn beyond_known(outcome: &Outcome) -> Option<Obligation> {

@@ -35,8 +35,12 @@ fn count_of(counts: &BTreeMap<String, u64>, name: &str) -> u64 {
 fn undecided_failures(counts: &ServerCounts, summary: &Summary) -> Option<Obligation> {
     let lack = "the campaign ended before an execution that seemed to fail was confirmed; `fuzz --resume` \
         with more time decides it";
-    let is_open = counts.overtimes_begun > counts.overtimes_ended || summary.snapshots.unconfirmed > 0;
-    is_open.then(|| Obligation::unmet("confirmation", lack))
+    if summary.snapshots.unconfirmed > 0 {
+        return Some(Obligation::unmet("confirmation", lack));
+    }
+    // A sound queue with leases needs overtime again and again, so a time limit often cuts one short.
+    let ended = Obligation::new("confirmation", counts.overtimes_ended, counts.overtimes_begun, lack);
+    (counts.overtimes_begun > 0).then(|| ended.needs(Demand::Percent(50)).warns_below(Demand::ALWAYS))
 }
 
 /// The nodes that did not serve while others did.
@@ -82,8 +86,9 @@ fn applications(counts: &ServerCounts) -> Vec<Obligation> {
     };
     let listening: Vec<&str> = counts.listening_apps.keys().map(String::as_str).collect();
     let lack = format!(
-        "nothing ever connected to the application `{}`; tests that load its code, as with a framework's \
-         test client, meet none of its faults",
+        "nothing ever connected to the application `{}`. Tests that only load its code, as with a \
+         framework's test client, meet none of its faults; a worker whose port only serves metrics needs no \
+         connection",
         listening.join("` or `")
     );
     let asked = Obligation::new("app-connections", counts.accepted_by_apps, counts.accepted_by_apps, lack);

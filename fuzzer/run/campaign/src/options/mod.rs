@@ -411,6 +411,7 @@ impl Options {
             ("memory", self.limits.memory.into()),
             ("time", self.time.map(text).into()),
             ("corpus", self.corpus.as_ref().map(|path| path.to_string_lossy().into_owned()).into()),
+            ("waive", (!self.waive.is_empty()).then(|| self.waive.clone()).into()),
             ("hang-after", text(self.limits.hang_after).into()),
         ]
     }

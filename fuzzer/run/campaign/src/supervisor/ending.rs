@@ -143,7 +143,7 @@ impl Supervisor<'_, '_> {
                     _ if self.tasks.is_needless(place) => {}
                     Attempt::First if is_stuck && !self.campaign.target.capabilities().is_slow => self
                         .mark_inconclusive(
-                            "confirmation",
+                            "last-step",
                             "a step was still running at the end, and may hang; to find out, leave more time \
                              than twice --hang-after",
                         ),
@@ -192,7 +192,7 @@ impl Supervisor<'_, '_> {
     /// execution.
     pub(super) fn mark_unexplained_death(&mut self, death: &Violation) {
         self.mark_inconclusive(
-            "confirmation",
+            "fatal-execution",
             &format!(
                 "{} fails, and there was no time to find its schedule: {}",
                 death.property, death.message

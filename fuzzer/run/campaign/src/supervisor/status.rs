@@ -2,7 +2,7 @@
 
 use super::Supervisor;
 use super::orders::Assignment;
-use crate::bugs::standing;
+use crate::bugs::{Replayed, standing};
 use crate::goals::Unreached;
 use crate::obligations::Counted;
 use crate::plan::Plan;
@@ -16,7 +16,7 @@ use misrule_files::status::{BugStatus, Process, Status, WorkerStatus};
 use misrule_host::exit::Error;
 use misrule_report::Exercised;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The supervisor's state that only the status uses.
 #[derive(Default)]
@@ -30,8 +30,7 @@ pub(super) struct Activity {
     /// Counts of faults, requests, goals and model steps, as of the last generation.
     exercised: Vec<Exercised>,
     guiding: Vec<String>,
-    /// The kept schedules whose failure is gone.
-    gone: BTreeSet<String>,
+    replayed: Replayed,
     /// The worker whose slow startup is shown. The others start the same cluster.
     pub(super) starting: Option<usize>,
 }
@@ -51,7 +50,7 @@ impl Activity {
         self.problems.extend(inconclusive::warning(summary, servers));
         self.problems.extend(advice::on_search(plan, summary));
         self.guiding.clone_from(&summary.lenses);
-        self.gone.clone_from(&summary.gone);
+        self.replayed = Replayed::of(summary);
         self.exercised = exercised(summary, campaign);
         self.exercised.extend(followed.iter().flat_map(Followed::exercised));
     }
@@ -95,7 +94,7 @@ impl Supervisor<'_, '_> {
     }
 
     fn standing(&self, failures: &[Failure]) -> Vec<BugStatus> {
-        standing(self.known.bugs, &self.plan.search.bugs, failures, &self.activity.gone)
+        standing(self.known.bugs, &self.plan.search.bugs, failures, &self.activity.replayed)
     }
 
     /// The status of the campaign that has ended.

@@ -85,6 +85,10 @@ impl Checked {
     }
 }
 
+fn could_not_decide(checker: &str) -> String {
+    format!("the checker `{checker}` could not decide")
+}
+
 impl Loaded<'_> {
     /// Replays the schedule, and compares the result with the header.
     pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
@@ -92,32 +96,34 @@ impl Loaded<'_> {
         let is_spec_new = self.spec.is_some() && self.recorded.is_none();
         let seed = self.file.header.seed;
         let wanted = self.wanted().filter(|_| !is_spec_new).map(str::to_owned);
-        let before = self.out_of_bounds();
+        let before = self.given_up();
         let replay =
             replay_recorded(&mut *self.run, seed, &self.file.schedule, wanted.as_deref(), keep, each);
-        let gave_up = self.out_of_bounds().into_iter().find(|count| count.1 > 0 && !before.contains(count));
-        self.inspect(replay, gave_up.map(|(why, _)| why))
+        let gave_up = self.given_up().into_iter().find(|count| count.1 > 0 && !before.contains(count));
+        self.inspect(replay, gave_up.as_ref().map(|(why, _)| why.as_str()))
     }
 
-    /// Why a replay is inconclusive, if a checker has given up and left the rest of it unchecked.
+    /// A warning if a checker has given up in a replay, and left the rest of it unchecked.
     pub fn undecided(&self) -> Option<String> {
         let tally = self.run.about().tally;
         let (name, _) = tally.undecided.into_iter().find(|(_, executions)| *executions > 0)?;
-        Some(match name {
-            "node-settles" => {
-                "inconclusive: a program was too busy or printed too much; `--log` says which".to_owned()
-            }
-            _ => format!("inconclusive: the checker `{name}` could not decide"),
-        })
+        Some(could_not_decide(name))
     }
 
-    /// Why the specification has stopped following executions, and how often.
-    fn out_of_bounds(&self) -> Vec<(&'static str, u64)> {
-        let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.spec);
-        counts.map_or_default(|counts| counts.out_of_bounds)
+    /// Why the specification or a checker has given up, and in how many executions of this world.
+    fn given_up(&self) -> Vec<(String, u64)> {
+        let tally = self.run.about().tally;
+        let of_spec =
+            tally.spec.filter(|_| self.spec.is_some()).map_or_default(|counts| counts.out_of_bounds);
+        let of_spec = of_spec
+            .into_iter()
+            .map(|(why, count)| (format!("the specification stopped following: {why}"), count));
+        // A large coverage corpus would otherwise never pass.
+        let of_checkers = tally.undecided.into_iter().filter(|_| !super::is_seed(&self.file));
+        of_spec.chain(of_checkers.map(|(name, count)| (could_not_decide(name), count))).collect()
     }
 
-    /// Compares a replay with the header. `gave_up` says why the specification has stopped following it.
+    /// Compares a replay with the header. `gave_up` says why a check has given up on it.
     pub fn inspect(&self, replay: Replay, gave_up: Option<&str>) -> Checked {
         let header = &self.file.header;
         let mut notes = self.origin.notes(&replay.trace_hash);
@@ -146,12 +152,13 @@ impl Loaded<'_> {
         {
             notes.push(format!("the header expects {property} ({fingerprint})"));
         }
-        let gave_up = gave_up.map(|why| format!("inconclusive: the specification stopped following: {why}"));
+        let gave_up = gave_up.map(|why| format!("inconclusive: {why}"));
         let inconclusive = shown.is_none().then(|| self.why_inconclusive(&replay).or(gave_up)).flatten();
         if verdict == Verdict::Pass && inconclusive.is_some() {
             verdict = Verdict::Unknown;
         }
         notes.splice(..0, inconclusive);
+        notes.extend(self.undecided().filter(|_| verdict == Verdict::Pass));
         let as_expected = match &header.expect {
             Expectation::None => true,
             Expectation::Pass => shown.is_none(),
@@ -185,8 +192,11 @@ impl Loaded<'_> {
             let only = doubts.pop_first().filter(|_| doubts.is_empty() && !replay.ended_early);
             return Some(only.map_or(why, |(doubt, _)| format!("inconclusive: {doubt}")));
         }
-        if let Some(why) = self.undecided() {
-            return Some(why);
+        if self.run.about().tally.undecided.iter().any(|(name, count)| *name == "node-settles" && *count > 0)
+        {
+            return Some(
+                "inconclusive: a program was too busy or printed too much; `--log` says which".to_owned(),
+            );
         }
         let is_of_servers = self.target.is_of_servers();
         if is_of_servers

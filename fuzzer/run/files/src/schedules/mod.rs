@@ -420,3 +420,12 @@ pub fn noted<'a>(comment: &'a str, keyword: &str) -> Option<impl Iterator<Item =
 pub fn expects(property: &str, fingerprint: Fingerprint) -> Expectation {
     Expectation::Fail { property: property.to_owned(), fingerprint: fingerprint.to_string() }
 }
+
+/// The keyword of the comment in which a file of a coverage corpus names its lenses.
+pub const LENSES: &str = "lenses";
+
+/// Whether a campaign wrote the file for a coverage corpus, and nobody has made it a regression test.
+pub fn is_seed(file: &ScheduleFile) -> bool {
+    file.header.expect == Expectation::None
+        && file.comments.iter().any(|comment| noted(&comment.text, LENSES).is_some())
+}

@@ -196,6 +196,8 @@ impl Files {
     /// Rows that came from a CSV file need no copy, which might overwrite that file.
     pub(crate) fn check(session: &Session<'_>, out: &Path, copies_rows: bool) -> Result<Self, Error> {
         let file = |name: &str, mark: &str| Report::marked(session, &out.join(name), mark);
+        // The pages of some releases have no mark.
+        let is_of_experiment = session.at(&out.join(crate::experiment::directory::ENVIRONMENT)).exists();
         Ok(Self {
             figures: [
                 file("cells.csv", "bug,arm,tier,")?,
@@ -203,7 +205,10 @@ impl Files {
                 file("rates.csv", "group,target,arm,")?,
             ],
             rows: copies_rows.then(|| file("rows.csv", "registration,bug,arm,")).transpose()?,
-            page: file("report.html", r#"<link rel="icon" href="data:,">"#)?,
+            page: file(
+                "report.html",
+                if is_of_experiment { "" } else { r#"<link rel="icon" href="data:,">"# },
+            )?,
         })
     }
 

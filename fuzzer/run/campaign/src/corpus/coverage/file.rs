@@ -2,6 +2,7 @@
 //! for, and the digests of its steps.
 
 use misrule_files::listing::any_below;
+use misrule_files::schedules::LENSES;
 use misrule_files::spec::Spec;
 use misrule_files::{migrate, resolve, schedules};
 use misrule_host::exit::Error;
@@ -17,7 +18,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
-const LENSES: &str = "lenses";
 const COVERS: &str = "covers";
 const VARIED: &str = "varied";
 /// The number is that of the hash. A release with another one ignores these comments.
@@ -96,12 +96,6 @@ pub(super) fn is_untouched(path: &Path, text: &str) -> bool {
 pub(crate) fn is_named_by_content(path: &Path) -> bool {
     let stem = path.file_stem().map_or_default(OsStr::as_encoded_bytes);
     stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
-}
-
-/// Whether a campaign wrote the file for a coverage corpus, and nobody has made it a regression test.
-pub(crate) fn is_seed(file: &ScheduleFile) -> bool {
-    file.header.expect == Expectation::None
-        && file.comments.iter().any(|comment| schedules::noted(&comment.text, LENSES).is_some())
 }
 
 /// The lenses that a file names; none if it was not written for a coverage corpus.

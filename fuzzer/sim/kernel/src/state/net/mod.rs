@@ -61,6 +61,8 @@ pub(crate) struct Network {
     late_datagrams: Vec<Packet>,
     outbox: Vec<(NodeId, Packet)>,
     last_port: u16,
+    /// How many connections were accepted since somebody last asked.
+    accepted: u64,
     /// How many datagrams were lost, delayed and duplicated.
     disturbed: misrule_world::DatagramFaults,
     /// The names that nodes have besides `n1` and so on.

@@ -43,6 +43,11 @@ impl State {
         self.net.get(id).is_ok_and(|socket| matches!(socket.role, Role::Listening(_)))
     }
 
+    /// How many connections were accepted since the last call, also from the node itself.
+    pub fn take_accepted(&mut self) -> u64 {
+        std::mem::take(&mut self.net.accepted)
+    }
+
     /// Whether any socket listens.
     pub fn has_listener(&self) -> bool {
         self.net.sockets.iter().any(|(_, socket)| matches!(socket.role, Role::Listening(_)))
@@ -69,6 +74,7 @@ impl State {
             Role::Datagrams(_) => return fail(EOPNOTSUPP),
             _ => return fail(EINVAL),
         };
+        self.net.accepted += 1;
         let socket = self.net.get(accepted)?;
         Ok((accepted, socket.shown(socket.peer.ok_or(Errno(ECONNABORTED))?)))
     }

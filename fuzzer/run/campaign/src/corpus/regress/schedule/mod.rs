@@ -18,11 +18,10 @@ pub use repair::Repairing;
 pub use scenario::name_in as scenario_in;
 pub use server::{Ran, Replaces, ServerTest};
 
-use crate::corpus::coverage::file::is_seed;
 use guard::guard;
 use misrule_engine::Fingerprint;
 use misrule_files::migrate::Stored;
-use misrule_files::schedules::{self, Checked, Loaded, Verdict};
+use misrule_files::schedules::{self, Checked, Loaded, Verdict, is_seed};
 use misrule_files::shown;
 use misrule_files::spec::Spec;
 use misrule_host::clock::Stopwatch;

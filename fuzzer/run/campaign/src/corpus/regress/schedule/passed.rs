@@ -1,9 +1,9 @@
 //! The checks that follow a replay without a failure.
 
 use super::{Outcome, failing};
-use crate::corpus::coverage::{Liveness, file};
+use crate::corpus::coverage::Liveness;
 use misrule_engine::Replay;
-use misrule_files::schedules::Loaded;
+use misrule_files::schedules::{Loaded, is_seed};
 use misrule_host::exit::Error;
 
 /// Checks liveness after a seed of a coverage corpus, and says if any check gave up. Only a failure changes
@@ -18,7 +18,7 @@ pub(super) fn check(
         return Ok((outcome, text));
     }
     let mut note = loaded.undecided();
-    if file::is_seed(&loaded.file) && replay.recovery.is_none() {
+    if is_seed(&loaded.file) && replay.recovery.is_none() {
         let header = &loaded.file.header;
         match Liveness::after(&mut *loaded.run, header.seed, &replay.choices, loaded.spec.as_ref(), alive)? {
             Liveness::Holds => {}
