@@ -123,10 +123,19 @@ fn this_very_executable_excuses_nothing() {
 }
 
 /// A Maelstrom program that changes what it echoes.
+#[cfg(target_arch = "x86_64")]
 const NODE: &str = r#"#!/bin/sed -uf
 s/"src"/"x"/; s/"dest"/"src"/; s/"x"/"dest"/; s/msg_id/in_reply_to/
 s/"type":"\([a-z]*\)"/"type":"\1_ok"/; s/echo":"/&x/"#;
 
+/// Opens a socket. Then it becomes the program after its first argument, or else exits with that argument.
+#[cfg(target_arch = "x86_64")]
+const HELPER: &str = "import _socket, os, sys
+_socket.socket()
+if sys.argv[2:]: os.execvp(sys.argv[2], sys.argv[2:])
+sys.exit(int(sys.argv[1]))";
+
+#[cfg(target_arch = "x86_64")]
 #[test]
 #[ignore = "slow"]
 fn a_base_excuses_a_failure_only_if_its_nodes_ran_their_own_code() {
@@ -137,6 +146,7 @@ fn a_base_excuses_a_failure_only_if_its_nodes_ran_their_own_code() {
         folder.write(path, NODE);
     }
     let [installed, changed] = ["installed", "change/node"].map(|path| folder.at(path).display().to_string());
+    let wait = "python3 -S \"${0%/*}/wait.py\"";
     for (script, time, says) in [
         ("exec \"${0%/*}/node\"", "simulated", "has this failure too"),
         ("\"${0%/*}/node\" | cat", "simulated", "has this failure too"),
@@ -144,6 +154,8 @@ fn a_base_excuses_a_failure_only_if_its_nodes_ran_their_own_code() {
         (&format!("exec {installed}"), "simulated", SAME),
         (&format!("here=$(pwd); {installed}; exit"), "simulated", SAME),
         (&format!("{installed}; exit"), "real", SAME),
+        (&format!("{wait} 1 || {wait} 0 && exec {installed}"), "simulated", SAME),
+        (&format!("exec {wait} 0 {installed}"), "simulated", SAME),
         (&format!("exec {changed}"), "simulated", SAME),
         (&format!("{changed} | sed -uf \"${{0%/*}}/pass.sh\""), "simulated", "in place of their own copy"),
     ] {
@@ -152,12 +164,47 @@ fn a_base_excuses_a_failure_only_if_its_nodes_ran_their_own_code() {
             folder.write(format!("{project}/misrule.toml"), format!("[n]\ntarget = 'echo'\n{settings}"));
             folder.write(format!("{project}/start.sh"), script);
             folder.write(format!("{project}/pass.sh"), "");
+            folder.write(format!("{project}/wait.py"), HELPER);
         }
         let mut gate = folder.command("fuzz n --against ../base --seed 1 --executions 1 --workers 1 --json");
         let told = json(&gate.current_dir(folder.at("change")).output().unwrap());
         let failure = &told["failures"][0];
         assert!(failure["base"].as_str().unwrap().contains(says), "{script}: {told}");
         assert_eq!(failure["on_base"], says == "has this failure too", "{script}: {told}");
+    }
+}
+
+#[cfg(target_arch = "x86_64")]
+#[test]
+#[ignore = "slow"]
+fn nightly_a_helper_that_uses_the_network_is_no_code_of_the_server() {
+    const SAME: &str = "its nodes ran the same files";
+    let server = "import _socket, sys, time\n_socket.socket()\n\
+        print('up', flush=True)\ntime.sleep(1)\nsys.exit(int(sys.argv[1]))";
+    let folder = Folder::new("helpers");
+    folder.write("server.py", server);
+    let installed = format!("python3 -S {} 3", folder.at("server.py").display());
+    for (script, says) in [
+        (format!("$own/wait.py 0 && exec {installed}"), SAME),
+        ("$own/wait.py 0 && $own/server.py 3; exit".to_owned(), "has this failure too"),
+        ("$own/wait.py 0 && exec $own/server.py 0".to_owned(), "has this failure too"),
+    ] {
+        for project in ["change", "base"] {
+            let settings = "[s]\ntarget = 'server'\n[s.set]\nnodes = 1\nnode = 'sh start.sh'\nready = 'up'\n\
+                client = 'sed -uf client'\nworkload = 'none'\noperations.note = {}\n\
+                operations.dump.when = 'end'";
+            folder.write(format!("{project}/misrule.toml"), settings);
+            folder.write(format!("{project}/start.sh"), format!("own=\"python3 -S ${{0%/*}}\"\n{script}"));
+            folder.write(format!("{project}/client"), NODE);
+            folder.write(format!("{project}/wait.py"), HELPER);
+            folder.write(format!("{project}/server.py"), server);
+        }
+        let flags = "--seed 1 --executions 1 --faults none --no-minimize --workers 1 --json";
+        let mut gate = folder.command(&format!("fuzz s --against ../base {flags}"));
+        let told = json(&gate.current_dir(folder.at("change")).output().unwrap());
+        let failure = &told["failures"][0];
+        assert!(failure["base"].as_str().is_some_and(|it| it.contains(says)), "{script}: {told}");
+        assert_eq!(failure["on_base"], says != SAME, "{script}: {told}");
     }
 }
 

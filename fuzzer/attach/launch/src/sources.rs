@@ -1,6 +1,6 @@
 //! Reports the real files that programs run or read, if another misrule has asked for them.
 
-use misrule_tracer::Source;
+use misrule_tracer::{Source, Usage};
 use misrule_world::programs::SOURCES_FILE;
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -23,10 +23,15 @@ pub fn wants_sources() -> bool {
 /// `group` names the nodes that run the same code under test. It is `None` for any other program.
 pub fn report_sources(group: Option<&str>, sources: &[Source]) {
     let Some(mut report) = REPORT.as_ref() else { return };
-    for Source { path, is_of_service } in sources {
-        let group = group.filter(|_| *is_of_service).unwrap_or_default();
+    for Source { path, usage } in sources {
+        let (sign, group) = match (usage, group) {
+            (Usage::Service, Some(group)) => ("", group),
+            (Usage::Withdrawn, Some(group)) => ("-", group),
+            _ => ("", ""),
+        };
         // Without its sources, a base build excuses nothing.
-        _ = report.write_all(&[group.as_bytes(), path.as_os_str().as_bytes(), b"\0"].concat());
+        _ = report
+            .write_all(&[sign.as_bytes(), group.as_bytes(), path.as_os_str().as_bytes(), b"\0"].concat());
     }
 }
 
@@ -43,6 +48,7 @@ pub fn report_untraced(process: u32) {
     let line = read("cmdline");
     let named = line.split(|byte| *byte == 0).map(|word| directory.join(OsStr::from_bytes(word)));
     let paths = named.chain([directory.with_file_name("exe")]).filter_map(|path| path.canonicalize().ok());
-    let sources: Vec<_> = paths.map(|path| Source { path, is_of_service: children.is_empty() }).collect();
+    let usage = if children.is_empty() { Usage::Service } else { Usage::Other };
+    let sources: Vec<_> = paths.map(|path| Source { path, usage }).collect();
     report_sources(Some(ALL_NODES), &sources);
 }

@@ -29,7 +29,7 @@ pub use orphans::orphans_cpu_time;
 pub use probe::{Failpoint, FailpointEvent, Phase, Probe, Probed, Reached, Recording};
 pub use step::{
     BYTES_MAX, Cause, End, Identity, Incidents, Inexact, POLL_INTERVAL, Reading, Source, Step, Stepped,
-    Switch,
+    Switch, Usage,
 };
 
 use std::ffi::OsStr;

@@ -155,9 +155,20 @@ pub struct Incidents {
 pub struct Source {
     /// Its path, without symbolic links.
     pub path: PathBuf,
-    /// Whether the process does the program's work, unlike a start script: a server's uses the network, and
-    /// any other program's uses its standard input or output.
-    pub is_of_service: bool,
+    /// What the process is to the program.
+    pub usage: Usage,
+}
+
+/// The kind of process that has used a [`Source`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Usage {
+    /// It does the program's work: a server's uses the network, and any other program's uses its standard
+    /// input or output.
+    Service,
+    /// It has counted as the service, but was only a helper. This cancels one earlier report of the file.
+    Withdrawn,
+    /// Any other, such as a start script.
+    Other,
 }
 
 /// The output of a step, and the program's state after it.
@@ -178,7 +189,7 @@ pub struct Stepped {
     /// [wanted](Identity::lists_calls).
     pub calls: Vec<String>,
     /// The files that are new in this step, if they are [wanted](Identity::lists_sources). A file comes again
-    /// once its process turns out to be the service.
+    /// once its process turns out to be the service, or a helper.
     pub sources: Vec<Source>,
     /// When the next timer expires. That may be in the past.
     pub due: Option<Duration>,

@@ -147,6 +147,9 @@ impl Tracer {
             server.ended(id, status);
         }
         self.with_handler(|handler| handler.ended(id, status));
+        if let Some(sources) = &mut self.findings.sources {
+            sources.ended(id, status);
+        }
         self.wakeups.signals = Signals::Unknown;
         self.notify_change();
     }

@@ -6,7 +6,7 @@ use super::streams::Stream;
 use super::sys::{Tid, number};
 use super::thread::{Id, Thread};
 use super::tracer::Tracer;
-use crate::step::Source;
+use crate::step::{Source, Usage};
 use libc::c_int;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -17,6 +17,14 @@ use std::path::PathBuf;
 struct Loaded {
     files: BTreeSet<PathBuf>,
     is_service: bool,
+    /// Whether one of its processes has ended with another status than 0.
+    has_failed: bool,
+}
+
+impl Loaded {
+    fn sources(&self, usage: Usage) -> impl Iterator<Item = Source> {
+        self.files.iter().map(move |path| Source { path: path.clone(), usage })
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -35,20 +43,47 @@ impl Sources {
     }
 
     pub(super) fn loaded(&mut self, process: Id, tid: Tid) {
+        self.leave(process);
         self.positions.insert(process, self.loaded.len());
         self.loaded.push(Loaded::default());
         self.note(process, fs::read_link(format!("/proc/{}/exe", tid.0)).ok(), false);
     }
 
-    fn note(&mut self, process: Id, file: Option<PathBuf>, serves: bool) {
+    /// Whatever runs last is no helper, however it ends.
+    pub(super) fn ended(&mut self, process: Id, status: c_int) {
         let Some(position) = self.positions.get(&process) else { return };
-        let Loaded { files, is_service } = &mut self.loaded[*position];
-        if serves && !std::mem::replace(is_service, true) {
-            self.new.extend(files.iter().map(|path| Source { path: path.clone(), is_of_service: true }));
+        if self.positions.len() > 1 {
+            self.loaded[*position].has_failed |= status != 0;
+            self.leave(process);
         }
+    }
+
+    /// A program that has done its work was a helper, such as one that waits for a database.
+    fn leave(&mut self, process: Id) {
+        if let Some(position) = self.positions.remove(&process).filter(|it| !self.loaded[*it].has_failed) {
+            self.withdraw_if_ended(position);
+        }
+    }
+
+    fn withdraw_if_ended(&mut self, position: usize) {
+        let loaded = &mut self.loaded[position];
+        if loaded.is_service && !self.positions.values().any(|other| *other == position) {
+            self.new.extend(std::mem::take(loaded).sources(Usage::Withdrawn));
+        }
+    }
+
+    fn note(&mut self, process: Id, file: Option<PathBuf>, serves: bool) {
+        let Some(&position) = self.positions.get(&process) else { return };
+        if serves && !self.loaded[position].is_service {
+            // A program that has failed may be the service, until another takes over, as in a loop of tries.
+            (0..self.loaded.len()).for_each(|other| self.withdraw_if_ended(other));
+            self.loaded[position].is_service = true;
+            self.new.extend(self.loaded[position].sources(Usage::Service));
+        }
+        let Loaded { files, is_service, .. } = &mut self.loaded[position];
         // The link of a pipe, a socket or a simulated file is no path.
         if let Some(path) = file.filter(|path| path.is_absolute() && files.insert(path.clone())) {
-            self.new.push(Source { path, is_of_service: *is_service });
+            self.new.push(Source { path, usage: if *is_service { Usage::Service } else { Usage::Other } });
         }
     }
 }

@@ -35,12 +35,19 @@ pub(super) fn are_same(one: &Path, other: &Path) -> bool {
 impl Sources {
     /// Reads the file that [`SOURCES_FILE`](misrule_world::programs::SOURCES_FILE) has named.
     pub(super) fn parse(report: &[u8]) -> Self {
+        let mut counts = BTreeMap::<&[u8], i64>::new();
+        for entry in report.split(|byte| *byte == 0) {
+            // A sign cancels the entry of a program that has turned out to be a helper.
+            let (entry, count) = entry.strip_prefix(b"-").map_or((entry, 1), |entry| (entry, -1));
+            *counts.entry(entry).or_default() += count;
+        }
         let mut sources = Self::default();
-        for entry in report.split(|byte| *byte == 0).collect::<BTreeSet<_>>() {
+        for (entry, count) in counts {
             let (group, path) = entry.split_at(entry.iter().position(|byte| *byte == b'/').unwrap_or(0));
             let path = Path::new(OsStr::from_bytes(path));
             if let Some(id) = id_of(path).filter(|_| is_code(path) || has_ending(path, &OTHER_CODE)) {
-                sources.0.entry(group.to_owned()).or_default().insert(id, path.to_owned());
+                let files = sources.0.entry(group.to_owned()).or_default();
+                files.extend((count > 0).then(|| (id, path.to_owned())));
             }
         }
         // The other programs are the code under test only if there is no service, as with a library.
@@ -55,7 +62,7 @@ impl Sources {
         let [own, other] = directories;
         let mut groups =
             self.0.iter().filter_map(|(name, ours)| Some((ours, changed.0.get(name)?))).peekable();
-        if groups.peek().is_none() {
+        if groups.peek().is_none() || self.0.values().any(BTreeMap::is_empty) {
             return Err("misrule cannot tell which files its nodes ran".to_owned());
         }
         for (ours, theirs) in groups {
