@@ -221,6 +221,7 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
         options: options(table)?,
         scripts: Vec::new(),
         programs: Vec::new(),
+        passes_env: false,
         at: table.at.clone(),
     })
 }

@@ -101,6 +101,9 @@ pub(crate) struct Bug {
     /// The directories of `path`, as other processes can find them.
     #[serde(skip)]
     pub(crate) programs: Vec<PathBuf>,
+    /// Whether its target starts programs that get only the variables of the setting `env`.
+    #[serde(skip)]
+    pub(crate) passes_env: bool,
     /// Its position in the file.
     #[serde(skip)]
     pub(crate) at: Range<usize>,
@@ -335,6 +338,10 @@ impl<'a> Cell<'a> {
         }
         for (name, value) in &bug.set {
             words.extend(["--set".to_owned(), format!("{name}={value}")]);
+        }
+        // Programs inherit `PATH`, with the directories of `path` before it.
+        for (name, value) in bug.env.iter().filter(|(name, _)| bug.passes_env && *name != "PATH") {
+            words.extend(["--set".to_owned(), format!("env.{name}={value}")]);
         }
         for name in &bug.until {
             words.extend(["--until".to_owned(), name.clone()]);

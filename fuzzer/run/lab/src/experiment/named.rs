@@ -41,7 +41,10 @@ pub(crate) fn resolve(
             }
             scripts.push(named.project);
         }
-        if session.target(&bug.target).is_ok_and(|target| target.capabilities().starts_programs) {
+        if let Ok(target) = session.target(&bug.target)
+            && target.capabilities().starts_programs
+        {
+            bug.passes_env = target.settings.iter().any(|setting| setting.name == "env");
             scripts.extend(file.parent().map(Path::to_owned));
             scripts.extend(project::of(session, file));
             scripts.push(PathBuf::new());
