@@ -114,8 +114,9 @@ fn a_server_that_misses_a_file_of_a_native_run_is_told_how_to_get_it() {
         ("cat config/app.json", "the project's config/app.json in its working directory /node"),
         ("cat ~/.rc", "~/.rc, which shows only if the setting `home` names it"),
     ] {
-        let settings = format!("nodes = 1\nclient = 'sh echo.sh'\nready = 'up'\nnode = \"sh -c '{script}'\"");
-        let error = user.replay(&settings, "", 65);
+        user.write("node.sh", script);
+        let error =
+            user.replay("nodes = 1\nclient = 'sh echo.sh'\nready = 'up'\nnode = 'sh node.sh'", "", 65);
         assert!(error.contains(says), "{error}");
     }
     for (named, says) in [("gone", "has no `gone`"), ("..", "must lead below"), ("/etc", "must lead below")] {
@@ -164,13 +165,21 @@ fn a_typed_variable_is_recorded_by_its_name() {
             (format!("keep {schedule} --name kept"), 0),
             (format!("regress {schedule} --neighbors 0"), 0),
         ] {
-            let missing = user.command(&line).output().unwrap();
+            let missing = user.command(&line).env("KEY", "of-the-shell").output().unwrap();
             let error = text(&missing.stdout) + &text(&missing.stderr);
-            let is_told = error.matches("the variable KEY is not set").count() == 1;
+            let is_told = error.matches("the variable MISRULE_ENV_KEY is not set").count() == 1;
             assert!(is_told && !missing.status.success(), "{line}: {error}");
-            all += &printed(&user.command(&line).env("KEY", SECRET).output().unwrap(), code);
+            all += &printed(&user.command(&line).env("MISRULE_ENV_KEY", SECRET).output().unwrap(), code);
         }
-        assert!(all.contains("the key is {env:KEY}") && !all.contains(SECRET), "{all}");
+        let resumed = user.command(&format!("fuzz --resume {name}")).env("MISRULE_ENV_KEY", "other").output();
+        assert!(printed(&resumed.unwrap(), 64).contains("another value of `--set env`"));
+        let mut compare = user.command(&format!("compare {schedule} --set env.KEY={SECRET}-2"));
+        let compared = compare.env("MISRULE_ENV_KEY", SECRET).output().unwrap();
+        // The second server ends before it is ready.
+        let (code, says) =
+            if name == "s" { (65, "exit code 3") } else { (0, "verdict_a=fail verdict_b=other") };
+        assert!(printed(&compared, code).contains(says), "{compared:?}");
+        assert!(all.contains("the key is {env:MISRULE_ENV_KEY}") && !all.contains(SECRET), "{all}");
         assert!(user.0.read(format!("{PROJECT}/{schedule}")).contains("of-the-project"));
         let files = user.0.shell(&format!("grep -rl {SECRET} {PROJECT}"));
         assert_eq!((files.status.code(), text(&files.stdout)), (Some(1), String::new()));
@@ -179,6 +188,120 @@ fn a_typed_variable_is_recorded_by_its_name() {
     // This failure does not depend on the variable.
     user.expect("fuzz n --set env.UNUSED=1 --set env.KEY={env:GIVEN} --seed 1 --workers 1 --out other", 1);
     assert!(user.expect("keep other", 0).contains("the failure shows without it"));
+}
+
+const NOTES: &str = "nodes = 1\nclient = 'sh echo.sh'\nworkload = 'none'\noperations.note = {}\n\
+    operations.dump.when = 'end'\nready = 'up'\n";
+
+#[test]
+#[ignore = "slow"]
+fn secrets_are_hidden_only_in_what_is_printed() {
+    let user = User::new();
+    let long = "x".repeat(290);
+    user.write(
+        "node.sh",
+        &format!("echo up; sleep 1; echo is $KEY at $AT; echo {long}$KEY; exec sleep 9999"),
+    );
+    user.write("rejects.sh", r#"echo '{"verdict":"fail", "property":"'$KEY'", "message":"'$KEY'"}'"#);
+    user.write("exits.sh", "echo $KEY$(printf %0695d 0); exit 1");
+    let module = "---- MODULE S ----\nEXTENDS Misrule, TLC\nVARIABLE x\nInit == x = FALSE\n\
+        Next == x' \\in BOOLEAN\n\
+        Step(s) == x' = (ToString(s.views[1].role) = ToString(\"serializable\"))\nUnseen == ~x\n====\n";
+    user.write("S.tla", module);
+    user.write("S.cfg", "INIT Init\nNEXT Next\nINVARIANT Unseen\n");
+    let run = |settings: &str, line: &str, code| {
+        let scenario = "[[scenario]]\nname = 'seen'\nstages = ['role = serializable at a']";
+        let server = format!("{NOTES}node = 'sh node.sh'\nview.role = '^is (\\w+)'\n{settings}");
+        user.write("misrule.toml", &format!("{scenario}\n[s]\ntarget = 'server'\n[s.set]\n{server}"));
+        let typed = "--set env.KEY=serializable --set env.AT={address}/password";
+        user.expect(&format!("{line} {typed}"), code)
+    };
+    let fuzz = "fuzz s --seed 1 --executions 1 --faults none --no-minimize --workers 0";
+    let cut = run("never.a = '^x'", &format!("{fuzz} --out cut"), 1);
+    let schedule = "cut/failures/*/*.schedule";
+    let replay = format!(
+        "cd {PROJECT}; for f in {schedule}; do MISRULE_ENV_KEY=serializable \
+        MISRULE_ENV_AT={{address}}/password \"$0\" replay --log $f; done"
+    );
+    let log = cut + &text(&user.0.shell(&replay).stdout);
+    assert!(log.contains("at 10.0.0.1{env:MISRULE_ENV_AT}") && !log.contains("seria"), "{log}");
+    assert!(
+        run("never.a = '^y'", &format!("{fuzz} --spec S.tla --conformance always"), 1).contains("Unseen")
+    );
+    run("", &format!("{fuzz} --goal seen"), 0);
+    let rejected = run("checker = 'sh rejects.sh'", fuzz, 1);
+    assert!(rejected.contains("serializable: {env:MISRULE_ENV_KEY}"), "{rejected}");
+    assert!(!run("checker = 'sh exits.sh'", fuzz, 65).contains("able0"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_server_gets_the_code_and_the_named_paths_of_the_home_directory() {
+    let user = User::new();
+    let shown = ".gem/gems/a/data .tool/versions/1/data .config/mise/config.toml .config/a .config/b \
+        .config/c .config/d src/other/data src/other/.venv/pyvenv.cfg src/other/node_modules/.pnpm/data";
+    let hidden = ".local/share/app/data .gem/credentials .tool/token src/other/.env src/other/.git/config \
+        src/other/.keys/key notes/diary";
+    for path in shown.split(' ').chain(hidden.split(' ')) {
+        user.0.write(path, format!("{path}\n"));
+    }
+    for path in [".local/bin/a", ".tool/shims/a", "src/other/.venv/bin/a", "src/other/.git/hooks/a"] {
+        user.0.write_script(path, "");
+    }
+    user.0
+        .write_script("src/other/target/debug/x", &format!("cd; echo sees $(cat {hidden} {shown} 2>&-) up"));
+    user.write("node.sh", "${0%/*}/../other/target/debug/x; exec sleep 9999");
+    let settings = r#"node = "sh node.sh '~/.config/a' '$HOME/.config/b'"
+        env = { C = "{env:GIVEN}", D = "{env:HOME}/.config/d" }"#;
+    user.replay(&format!("{NOTES}{settings}"), "", 0);
+    let home = user.0.path().display();
+    let mut command = user.command(&format!("replay --log {PROJECT}/s.schedule"));
+    command.env("PATH", format!("{home}/.local/share/../bin:{home}/.tool/shims:/usr/bin:/bin"));
+    command.env("GEM_HOME", user.0.at(".gem")).env("GIVEN", user.0.at(".config/c"));
+    let log = printed(&command.current_dir(user.0.path()).output().unwrap(), 0);
+    assert!(
+        log.split_whitespace().collect::<Vec<_>>().join(" ").contains(&format!("sees {shown} up")),
+        "{log}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_project_that_is_the_home_directory_keeps_its_files() {
+    let user = User::new();
+    user.write(".env", "project\n");
+    user.write(".ssh/key", "private\n");
+    user.write("node.sh", "echo sees $(cat .ssh/key .env 2>&-) up; exec sleep 9999");
+    user.replay(&format!("{NOTES}kind = 'app'\nnode = 'sh node.sh'"), "", 0);
+    let output = user.command("replay --log s.schedule").env("HOME", user.0.at(PROJECT)).output();
+    assert!(printed(&output.unwrap(), 0).contains("sees project up"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_options_of_the_jvm_are_no_part_of_a_failure() {
+    let user = User::new();
+    user.write(
+        "node.sh",
+        "echo reason >&2; echo Picked up JAVA_TOOL_OPTIONS: $JAVA_TOOL_OPTIONS >&2; exit 3",
+    );
+    user.write("misrule.toml", "[n]\ntarget = 'echo'\nset = { node = 'sh node.sh', nodes = 1 }");
+    let output = user.command("fuzz n --seed 1 --executions 1 --workers 0 --json").output().unwrap();
+    let told = text(&output.stdout);
+    assert!(told.contains("of its log: reason") && !told.contains("Picked up"), "{told}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_variables_of_an_experiment_reach_its_nodes() {
+    let user = User::new();
+    user.write("node.sh", &ECHO.replace("'s/", "\"$BUG\"'s/"));
+    let plan = "question = '?'\nseed = 1\ncampaigns = 2\nexecutions = 2\n[[arm]]\nstrategy = 'random'\n\
+        [[bug]]\ntarget = 'echo'\nset = { node = 'sh node.sh', nodes = 1 }\nenv.BUG = 's/echo\":\"/&x/;'";
+    user.write("plan.toml", plan);
+    user.expect("experiment plan.toml --out r --workers 1", 0);
+    let row = user.0.read(format!("{PROJECT}/r/results.jsonl"));
+    assert!(row.contains(r#""end":"found""#), "{row}");
 }
 
 #[test]

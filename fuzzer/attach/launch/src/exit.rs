@@ -26,10 +26,18 @@ pub fn lacks_a_program(status: ExitStatus) -> bool {
     matches!(status.code(), Some(126 | 127))
 }
 
+/// Whether the JVM has printed the line to list the options that misrule gives it. It explains no failure,
+/// and may have the path of a folder that differs in each run.
+pub fn is_notice_of_java(line: &str) -> bool {
+    line.starts_with("Picked up JAVA_TOOL_OPTIONS: -XX:-UsePerfData ")
+}
+
 /// The text to append to the description of a failure: the log line with the reason, and then the lines
 /// around it.
 pub fn excerpt(log: &str) -> String {
-    let is_ours = |line: &str| Line::parse(line).is_some() || json_of(line.as_bytes()).is_some();
+    let is_ours = |line: &str| {
+        Line::parse(line).is_some() || json_of(line.as_bytes()).is_some() || is_notice_of_java(line)
+    };
     let lines = log.lines().map(str::trim_end).filter(|line| !line.is_empty() && !is_ours(line.trim()));
     let mut lines: Vec<String> = lines.map(|line| line.chars().take(LINE_CHARS).collect()).collect();
     let Some(last) = lines.len().checked_sub(1) else { return String::new() };

@@ -9,7 +9,7 @@ mod program;
 mod sources;
 mod variables;
 
-pub use exit::{describe_exit, excerpt, lacks_a_program};
+pub use exit::{describe_exit, excerpt, is_notice_of_java, lacks_a_program};
 pub use guard::{Guard, unwritable};
 pub use home::Home;
 pub use lines::{LINE_MAX, Lines, json_of};

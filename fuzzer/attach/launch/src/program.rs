@@ -128,7 +128,7 @@ impl Program {
     }
 }
 
-fn has_ending_of_script(word: &str) -> bool {
+pub(crate) fn has_ending_of_script(word: &str) -> bool {
     SCRIPTS.iter().any(|end| word.ends_with(end))
 }
 

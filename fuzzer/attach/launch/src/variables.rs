@@ -1,7 +1,7 @@
 //! The environment variables of programs. A setting takes one from the user's shell as `{env:NAME}`, so files
 //! hold only the name. The values may be secrets, so they are also kept out of what misrule quotes.
 
-use misrule_world::programs::{MAY_LACK_VARIABLES, TYPED_PREFIX, VARIABLE_START};
+use misrule_world::programs::{INHERITED, MAY_LACK_VARIABLES, VARIABLE_START};
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,33 +12,6 @@ use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::{PoisonError, RwLock};
 
-/// Programs get only the variables that find their code, so that a replay does not depend on the shell.
-const INHERITED: [&str; 24] = [
-    "PATH",
-    "LD_LIBRARY_PATH",
-    "PYTHONPATH",
-    "PYTHONHOME",
-    "PYTHONUSERBASE",
-    "PYENV_ROOT",
-    "PYENV_VERSION",
-    "NODE_PATH",
-    "VOLTA_HOME",
-    "GEM_HOME",
-    "GEM_PATH",
-    "RUBYLIB",
-    "RBENV_VERSION",
-    "JAVA_HOME",
-    "CLASSPATH",
-    "PERL5LIB",
-    "ERL_LIBS",
-    "LUA_PATH",
-    "LUA_CPATH",
-    "DOTNET_ROOT",
-    "RUSTUP_HOME",
-    "RUSTUP_TOOLCHAIN",
-    "ASDF_DATA_DIR",
-    "MISE_DATA_DIR",
-];
 const FIXED: [(&str, &str); 3] = [("LANG", "C.UTF-8"), ("TZ", "UTC"), ("USER", "nobody")];
 /// A shorter value, such as `1` or `leader`, also occurs by chance, and hiding it would garble logs.
 const SECRET_BYTES_MIN: usize = 8;
@@ -68,8 +41,7 @@ pub fn check_variable(name: &str) -> Result<(), String> {
     if is_name { Ok(()) } else { Err(format!("`{name}` is no name of a variable")) }
 }
 
-/// Replaces each `{env:NAME}` by the value that the command line or the shell has for it. `fill` may change
-/// that value.
+/// Replaces each `{env:NAME}` by the value of that variable. `fill` may replace placeholders in the value.
 ///
 /// # Errors
 /// A variable is not set, or its name is malformed.
@@ -84,11 +56,14 @@ pub fn with_variables(mut text: &str, fill: impl Fn(String) -> String) -> Result
             continue;
         }
         let (name, rest) = after.split_once('}').ok_or(format!("`{VARIABLE_START}` is not closed"))?;
-        let value = fill(value_of(name)?);
-        let lines = value.lines().filter(|line| line.len() >= SECRET_BYTES_MIN);
+        let value = value_of(name)?;
+        let whole = fill(value.clone());
+        // What replaces a placeholder is no secret, but the text around it may be one.
+        let around = value.split('{').filter_map(|part| part.rsplit('}').next()).filter(|_| whole != value);
+        let lines = around.chain([&*value]).flat_map(str::lines).filter(|it| it.len() >= SECRET_BYTES_MIN);
         let mut secrets = SECRETS.write().unwrap_or_else(PoisonError::into_inner);
         secrets.extend(lines.map(|line| ((Reverse(line.len()), line.to_owned()), name.to_owned())));
-        filled += &value;
+        filled += &whole;
         text = rest;
     }
     Ok(filled + text)
@@ -96,14 +71,15 @@ pub fn with_variables(mut text: &str, fill: impl Fn(String) -> String) -> Result
 
 fn value_of(name: &str) -> Result<String, String> {
     check_variable(name)?;
-    match env::var_os(format!("{TYPED_PREFIX}{name}")).or_else(|| env::var_os(name)) {
+    match env::var_os(name) {
         Some(value) => value.into_string().map_err(|_| format!("the variable {name} is not UTF-8")),
         None if MAY_LACK_VARIABLES.load(Ordering::Relaxed) => Ok(String::new()),
         None => Err(format!("the variable {name} is not set; only its name is recorded, so export it")),
     }
 }
 
-/// The text with `{env:NAME}` in place of each value that a setting has taken from a variable.
+/// The text with `{env:NAME}` in place of each value that a setting has taken from a variable. It is only
+/// for printing: checkers and specifications must get the text as it is.
 pub fn without_secrets(text: &str) -> Cow<'_, str> {
     let mut text = Cow::Borrowed(text);
     for ((_, value), name) in SECRETS.read().unwrap_or_else(PoisonError::into_inner).iter() {
@@ -114,24 +90,29 @@ pub fn without_secrets(text: &str) -> Cow<'_, str> {
     text
 }
 
-/// Like [`without_secrets`], for a text that may never be printed.
+/// Like [`without_secrets`], for a text that may never be printed. A precision, as in `{:.300}`, cuts it only
+/// afterward, so that no start of a secret is left.
 pub struct WithoutSecrets<T>(pub T);
 
 impl<T: Display> Display for WithoutSecrets<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&without_secrets(&self.0.to_string()))
+        f.pad(&without_secrets(&self.0.to_string()))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{with_variables, without_secrets};
+    use super::{WithoutSecrets, with_variables, without_secrets};
 
     #[test]
     fn a_value_is_filled_in_by_its_name_and_hidden_again() {
-        let fill = |text| with_variables(text, |_| "the first line\nshort".to_owned());
-        assert_eq!(fill("a{env:PATH}b ${env:X} {x}").unwrap(), "athe first line\nshortb ${env:X} {x}");
-        assert_eq!(without_secrets("is the first line short"), "is {env:PATH} short");
+        // Cargo sets this variable for tests.
+        let secret = env!("CARGO_PKG_DESCRIPTION");
+        let fill = |text| with_variables(text, |_| "what a node gets".to_owned());
+        let filled = fill("a{env:CARGO_PKG_DESCRIPTION}b ${env:X} {x}").unwrap();
+        assert_eq!(filled, "awhat a node getsb ${env:X} {x}");
+        assert_eq!(without_secrets(&filled), filled);
+        assert_eq!(format!("{:.14}", WithoutSecrets(format!("is {secret}"))), "is {env:CARGO_");
         for (text, error) in [
             ("{env:NOBODY_SETS_THIS}", "the variable NOBODY_SETS_THIS is not set"),
             ("{env:PATH", "is not closed"),

@@ -1,6 +1,7 @@
 //! Finds the goals and invariants that a node writes to standard error.
 
 use crate::process::NodeError;
+use misrule_launch::WithoutSecrets;
 use misrule_world::goals::{Kind, Line};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ pub(crate) type Names = RefCell<BTreeSet<String>>;
 pub(crate) fn report(text: &str, node: &str, names: &Names) -> Result<(), NodeError> {
     let Some(line) = Line::parse(text) else { return Ok(()) };
     let mut line = line.map_err(|why| {
-        let text: String = text.trim().chars().take(200).collect();
+        let text = format!("{:.200}", WithoutSecrets(text.trim()));
         NodeError::new(
             "node-speaks-the-protocol",
             format!("wrote a line to standard error that {why}: {text}"),

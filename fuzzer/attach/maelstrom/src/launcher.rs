@@ -33,12 +33,18 @@ pub(crate) struct Launcher {
 impl Launcher {
     pub(crate) fn new(settings: &Settings) -> Result<Self, SetupError> {
         let lists_calls = settings.word("calls") == "log";
+        let mut home = Home::new(settings.word("home")).map_err(|why| SetupError::of_setting("home", why))?;
+        let variables = settings::variables(settings.word("env"))?;
+        home.share_paths_in(settings.word("node"));
+        for (_, value) in &variables {
+            home.share_paths_in(value);
+        }
         Ok(Self {
             restarts: RefCell::default(),
             slice: TimeSlice::default(),
             program: settings::program(settings.word("node"))?,
-            variables: settings::variables(settings.word("env"))?,
-            home: Home::new(settings.word("home")).map_err(|why| SetupError::of_setting("home", why))?,
+            variables,
+            home,
             identity: Identity {
                 lists_calls,
                 lists_sources: wants_sources(),

@@ -3,7 +3,7 @@
 use crate::goals::{self, Names};
 use crate::observation::Observation;
 use crate::process::NodeError;
-use misrule_launch::{Lines, json_of};
+use misrule_launch::{Lines, WithoutSecrets, json_of};
 use misrule_world::observe::{self, Datum};
 use std::rc::Rc;
 
@@ -31,7 +31,7 @@ impl Reader {
                 }
             }
             Some(Err(why)) => {
-                let line: String = String::from_utf8_lossy(line).trim().chars().take(200).collect();
+                let line = format!("{:.200}", WithoutSecrets(String::from_utf8_lossy(line).trim()));
                 observe::malformed(|| format!("{node} wrote a line to standard error that {why}: {line}"));
             }
             None if result.is_ok() => result = goals::report(&String::from_utf8_lossy(line), node, names),

@@ -2,6 +2,7 @@
 
 use crate::process::NodeError;
 use crate::services::SERVICES;
+use misrule_launch::WithoutSecrets;
 use misrule_workloads::Invocation;
 use misrule_world::{NodeId, Numbering};
 use serde_json::Value;
@@ -89,7 +90,7 @@ impl Directory {
     /// Reads a line of a node.
     pub(crate) fn parse(self, line: &str, node: NodeId) -> Result<Outgoing, NodeError> {
         let wrong = |what: &str| {
-            let line: String = line.chars().take(200).collect();
+            let line = format!("{:.200}", WithoutSecrets(line));
             NodeError::new("node-speaks-the-protocol", format!("wrote a line {what}: {line}"))
         };
         let not_json = |_| wrong("that is not JSON (logs belong on standard error)");

@@ -10,6 +10,7 @@ use crate::node::{NodeStep, Role};
 use crate::probes::is_served;
 use crate::running::Running;
 use misrule_kernel::State;
+use misrule_launch::WithoutSecrets;
 use misrule_workloads::{Invocation, Reply, Subject, WELL_FORMED, wrong_type};
 use misrule_world::inspect::EventKind;
 use misrule_world::{Answer, Call, Numbering};
@@ -236,7 +237,7 @@ impl NodeStep<'_> {
             Some(id) => self.handle_reply(id, reply),
             None if let Some(name) = reply["event"].as_str() => {
                 let me = self.node.me;
-                self.execution.log(me, format_args!("the client reports {line:.400}"));
+                self.execution.log(me, format_args!("the client reports {:.400}", WithoutSecrets(line)));
                 self.execution.note(line);
                 self.record_event(|| events::reported(name, &reply));
                 misrule_world::scenario::marks::line(line, me);
@@ -244,7 +245,8 @@ impl NodeStep<'_> {
             }
             None if line.starts_with(NOTICE) => {}
             None => self.execution.abort(format!(
-                "the client wrote a line that is no JSON object with `in_reply_to` or `event`: {line:.200}"
+                "the client wrote a line that is no JSON object with `in_reply_to` or `event`: {:.200}",
+                WithoutSecrets(line)
             )),
         }
     }
@@ -276,7 +278,7 @@ impl NodeStep<'_> {
             Purpose::Probe => return self.probed(class, &reply["value"], &text),
             Purpose::Workload(call, invocation) => (call, invocation),
         };
-        self.execution.log(node, format_args!("{call} got {text:.400}"));
+        self.execution.log(node, format_args!("{call} got {:.400}", WithoutSecrets(&text)));
         self.execution.note((id, reply["value"].to_string()));
         self.execution.record(node).error = (!is_served).then_some(text);
         self.execution.requests.failing |= u64::from(!is_served) << node;

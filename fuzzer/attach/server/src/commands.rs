@@ -5,7 +5,7 @@ use crate::config::STOP_FAULTS;
 use crate::node::{NodeStep, Role};
 use crate::patterns::report_operator;
 use crate::running::Ends;
-use misrule_launch::lacks_a_program;
+use misrule_launch::{WithoutSecrets, lacks_a_program};
 use misrule_models::{Key, stable_hash};
 use misrule_world::Violation;
 use serde_json::Deserializer;
@@ -21,7 +21,8 @@ fn take_whole(outbox: &mut Vec<u8>, is_done: bool) -> Result<Vec<Message>, Strin
     let mut messages = Vec::new();
     let mut end = 0;
     while let Some(value) = stream.next().filter(|it| is_done || !matches!(it, Err(why) if why.is_eof())) {
-        let wrong = |why| format!("{why}: {:.300}", String::from_utf8_lossy(&outbox[end..]).trim());
+        let wrong =
+            |why| format!("{why}: {:.300}", WithoutSecrets(String::from_utf8_lossy(&outbox[end..]).trim()));
         messages.push(value.and_then(Message::of).map_err(wrong)?);
         end = stream.byte_offset();
     }

@@ -241,13 +241,12 @@ impl NodeStep<'_> {
             self.execution.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
     }
 
-    /// Patterns see a line as it is, but the parts that reports quote must hold no secret.
+    /// The message of a violation may quote what a program has written.
     fn hide_secrets(&mut self) {
-        let message = self.execution.violation.as_mut().map(|violation| &mut violation.message);
-        for text in self.node.fields.iter_mut().chain(message) {
-            if let Cow::Owned(hidden) = without_secrets(text) {
-                *text = hidden;
-            }
+        if let Some(violation) = &mut self.execution.violation
+            && let Cow::Owned(hidden) = without_secrets(&violation.message)
+        {
+            violation.message = hidden;
         }
     }
 

@@ -1,7 +1,9 @@
 //! Runs the user's checker on a history. It runs on the real machine, and ends before the execution goes on.
 
 use misrule_kernel::files::memory_file;
-use misrule_launch::{Guard, Home, Program, describe_exit, without_secrets};
+use misrule_launch::{
+    Guard, Home, Program, WithoutSecrets, describe_exit, is_notice_of_java, without_secrets,
+};
 use misrule_world::{Violation, cancel, goals, machine, outside};
 use serde::Deserialize;
 use std::fs::File;
@@ -15,7 +17,7 @@ const POLL: Duration = Duration::from_millis(4);
 /// A checker that prints more is stopped.
 const OUTPUT_MAX: u64 = 16 << 20;
 /// How much of the end of each stream an error quotes.
-const QUOTED_BYTES: u64 = 700;
+const QUOTED_BYTES: usize = 700;
 
 /// A property that does not hold.
 #[derive(Deserialize)]
@@ -32,7 +34,7 @@ impl Complaint {
     pub(crate) fn violation(&self) -> Violation {
         let message = if self.message.is_empty() { "the checker rejects the history" } else { &self.message };
         let property = goals::property(&format!("{:.100}", self.property));
-        let violation = Violation::new("workload", property, format!("{message:.2000}"));
+        let violation = Violation::new("workload", property, format!("{:.2000}", WithoutSecrets(message)));
         Violation { detail: format!("{:.100}", self.detail), ..violation }
     }
 }
@@ -88,21 +90,21 @@ fn run(checker: &CheckerProgram, history: &str, limit: Duration) -> io::Result<R
     _ = child.kill();
     child.wait()?;
     let why = match end? {
-        End::Exited(status) if status.success() => {
-            match serde_json::from_str(&end_of(&output, OUTPUT_MAX)?) {
-                Ok(Verdict::Fail(it) | Verdict::Pending(it)) if it.property.is_empty() => {
-                    "named no property".to_owned()
-                }
-                Ok(verdict) => return Ok(Ok(verdict)),
-                Err(why) => format!("printed no verdict such as {{\"verdict\": \"pass\"}} ({why})"),
+        End::Exited(status) if status.success() => match serde_json::from_str(&text_of(&output)?) {
+            Ok(Verdict::Fail(it) | Verdict::Pending(it)) if it.property.is_empty() => {
+                "named no property".to_owned()
             }
-        }
+            Ok(verdict) => return Ok(Ok(verdict)),
+            Err(why) => {
+                format!("printed no verdict such as {{\"verdict\": \"pass\"}} ({})", WithoutSecrets(why))
+            }
+        },
         End::Exited(status) => describe_exit(status),
         End::Hangs => format!("has not ended after {} s", limit.as_secs()),
         End::Floods => "prints too much".to_owned(),
         End::Canceled => return Ok(Ok(Verdict::Unknown)),
     };
-    let printed = end_of(&output, QUOTED_BYTES)? + &end_of(&log, QUOTED_BYTES)?;
+    let printed = quoted(&text_of(&output)?) + &quoted(&text_of(&log)?);
     Ok(Err(match printed.trim() {
         "" => format!("the checker {why}; it has printed nothing"),
         printed => format!("the checker {why}; the end of its output:\n{printed}"),
@@ -126,10 +128,17 @@ fn wait(child: &mut Child, [output, log]: [&File; 2], limit: Duration) -> io::Re
     Ok(End::Hangs)
 }
 
-/// At most this many of a file's last bytes.
-fn end_of(file: &File, most: u64) -> io::Result<String> {
+/// At most [`OUTPUT_MAX`] of a file's last bytes.
+fn text_of(file: &File) -> io::Result<String> {
     let length = file.metadata()?.len();
-    let mut bytes = vec![0; length.min(most) as usize];
-    file.read_exact_at(&mut bytes, length.saturating_sub(most))?;
-    Ok(without_secrets(&String::from_utf8_lossy(&bytes)).into_owned())
+    let mut bytes = vec![0; length.min(OUTPUT_MAX) as usize];
+    file.read_exact_at(&mut bytes, length.saturating_sub(OUTPUT_MAX))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// What an error quotes of a stream.
+fn quoted(text: &str) -> String {
+    let own: String =
+        without_secrets(text).split_inclusive('\n').filter(|line| !is_notice_of_java(line)).collect();
+    own[own.ceil_char_boundary(own.len().saturating_sub(QUOTED_BYTES))..].to_owned()
 }

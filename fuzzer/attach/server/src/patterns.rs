@@ -1,5 +1,6 @@
 //! Matches log lines against the patterns for goals, fields of a view, events and failures.
 
+use misrule_launch::WithoutSecrets;
 use misrule_models::stable_hash;
 use misrule_world::goals::{Kind, Line};
 use misrule_world::observe::{self, Datum};
@@ -82,6 +83,7 @@ impl Patterns {
 
     pub(crate) fn violation(&self, line: &str, node: NodeId) -> Option<Violation> {
         let (name, _) = self.never.iter().find(|(_, pattern)| pattern.is_match(line))?;
+        let line = WithoutSecrets(line);
         let violation = Violation::new("node", CLEAN.0, format!("{name} at n{}: {line:.300}", node + 1));
         Some(Violation { detail: name.clone(), ..violation })
     }

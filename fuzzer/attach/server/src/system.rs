@@ -11,12 +11,13 @@ use crate::snapshot::ClusterCopy;
 use crate::waits;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
-use misrule_launch::own_call;
+use misrule_launch::{own_call, without_secrets};
 use misrule_models::stable_hash;
 use misrule_tracer::{Inexact, Series};
 use misrule_workloads::Counts;
 use misrule_world::inspect::Inspector;
 use misrule_world::observe::{self, Datum};
+use misrule_world::scenario::marks;
 use misrule_world::{
     BootError, Call, Choice, Cluster, Context, DiskImage, Enabled, Fields, Input, Messages, NodeId,
     ServerCounts, ServerFault, System, Timing, Violation, Vocabulary, bits, machine, mix,
@@ -54,7 +55,9 @@ pub(crate) struct View {
 impl Fields for View {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         for (name, value) in self.names.iter().zip(&self.values) {
-            visit(name, if value.is_empty() { &"-" } else { value });
+            // A scenario compares the value. Anyone else prints it.
+            let value = if marks::is_on() { value.into() } else { without_secrets(value) };
+            visit(name, if value.is_empty() { &"-" } else { &value });
         }
     }
 }

@@ -19,7 +19,7 @@ pub(super) fn allow_if_unneeded(session: &mut Session<'_>, given: &Path) -> Resu
     let fails_as_recorded = |given: &PathBuf| {
         let checked = schedules::load(session, given, None)
             .and_then(|mut loaded| loaded.replay(false, &mut |_, _| {}).evaluated());
-        checked.is_ok_and(|checked| matches!(checked.verdict(), Verdict::Fail | Verdict::Diverged))
+        checked.is_ok_and(|checked| checked.verdict() == Verdict::Fail)
     };
     if all.is_empty() {
         return Ok(());

@@ -5,7 +5,7 @@
 
 use crate::call::Call;
 use misrule_tracer::Memory;
-use misrule_world::programs::search_path;
+use misrule_world::programs::{INHERITED, search_path};
 use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -39,24 +39,8 @@ const INPUTS: [&str; 16] = [
     "tar",
     "gz",
 ];
-/// The variables and flags by which programs find their code.
-const SEARCH_PATHS: [&str; 15] = [
-    "PATH",
-    "HOME",
-    "LD_LIBRARY_PATH",
-    "PYTHONPATH",
-    "PYTHONHOME",
-    "NODE_PATH",
-    "GEM_HOME",
-    "GEM_PATH",
-    "PERL5LIB",
-    "ERL_LIBS",
-    "JAVA_HOME",
-    "CLASSPATH",
-    "-cp",
-    "-classpath",
-    "--class-path",
-];
+/// The variables and flags by which programs find their code, besides those that they inherit.
+const SEARCH_PATHS: [&str; 4] = ["HOME", "-cp", "-classpath", "--class-path"];
 
 /// `/tmp/a` for `/tmp/a/b`. `None` for a path that is not below a temporary directory.
 pub(crate) fn top(path: &Path) -> Option<&Path> {
@@ -155,7 +139,8 @@ impl HostTmp {
         let mut before: &[u8] = &[];
         for word in words.split(|byte| *byte == 0) {
             let name = word.split(|byte| *byte == b'=').next().unwrap_or_default();
-            let is_search_path = SEARCH_PATHS.iter().any(|known| [name, before].contains(&known.as_bytes()));
+            let is_search_path =
+                INHERITED.iter().chain(&SEARCH_PATHS).any(|known| [name, before].contains(&known.as_bytes()));
             for path in paths_in(word) {
                 if is_search_path {
                     self.anchor(path);

@@ -16,7 +16,7 @@ use crate::protocol::{Address, Directory};
 use crate::repeats::IoHash;
 use crate::services::STATES;
 use exchanges::Exchanges;
-use misrule_launch::{WithoutSecrets, own_call};
+use misrule_launch::{WithoutSecrets, is_notice_of_java, own_call};
 use misrule_workloads::Entry;
 use misrule_world::machine::own_code;
 use misrule_world::observe::{self, Datum};
@@ -217,7 +217,7 @@ impl Node {
     fn end_step(&mut self, cx: &mut Context<Message>, nodes: &Nodes) {
         let text = self.process.borrow_mut().take_log(self.error.is_none());
         if log::wanted() {
-            for line in String::from_utf8_lossy(&text).lines() {
+            for line in String::from_utf8_lossy(&text).lines().filter(|line| !is_notice_of_java(line)) {
                 log::line(format_args!("{}", WithoutSecrets(line)));
             }
         }

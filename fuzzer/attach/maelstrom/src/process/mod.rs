@@ -191,8 +191,12 @@ impl Process {
             self.flush_log();
         }
         let log = std::mem::take(&mut self.written.log);
-        self.log_end.extend_from_slice(&log[log.len().saturating_sub(LOG_END)..]);
-        self.log_end.drain(..self.log_end.len().saturating_sub(LOG_END));
+        self.log_end.extend_from_slice(&log);
+        if self.log_end.len() > LOG_END {
+            // A cut may split a secret, which would no longer be recognized afterward.
+            let end = without_secrets(&String::from_utf8_lossy(&self.log_end)).into_owned();
+            self.log_end = end.as_bytes()[end.len().saturating_sub(LOG_END)..].to_vec();
+        }
         log
     }
 

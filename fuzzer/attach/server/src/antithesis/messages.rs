@@ -1,5 +1,6 @@
 //! Reads the JSON messages of Antithesis's SDKs.
 
+use misrule_launch::WithoutSecrets;
 use misrule_models::stable_hash;
 use misrule_world::goals::{self, Kind, Line};
 use misrule_world::{NodeId, Violation, quantity_level};
@@ -114,7 +115,11 @@ impl Assertion {
         };
         let file = self.location["file"].as_str().and_then(|path| path.rsplit('/').next());
         let place = file.map_or_default(|file| format!(", in {file}:{}", self.location["begin_line"]));
-        let details = if self.details.is_null() { String::new() } else { format!(": {}", self.details) };
+        let details = if self.details.is_null() {
+            String::new()
+        } else {
+            format!(": {}", WithoutSecrets(&self.details))
+        };
         let text = format!("`{}` {what} at n{}{place}{details:.500}", self.name(), node + 1);
         // A property that began with a dash would read as a flag.
         let dashed = goals::property(&self.name());

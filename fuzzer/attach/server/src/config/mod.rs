@@ -87,6 +87,7 @@ fn read_nodes(reader: &Reader<'_>, home: &Home) -> Result<Vec<NodeConfig>, Setup
     let mut home = home.clone();
     home.share_project();
     reader.settings.iter().for_each(|(_, text)| home.share_paths_in(text));
+    nodes.iter().flat_map(|node| &node.env).for_each(|(_, value)| home.share_paths_in(value));
     nodes.iter().flat_map(NodeConfig::programs).for_each(|program| home.share_program(program));
     nodes.iter().flat_map(|node| &node.site.mounts).for_each(|(_, real)| home.share(real));
     for node in &mut nodes {
@@ -129,7 +130,7 @@ fn read_harmless(reader: &Reader<'_>, nodes: &[NodeConfig]) -> Result<Vec<String
     items(reader.settings.word("harmless")).map(known).collect()
 }
 
-fn read_checker(reader: &Reader<'_>, home: Home) -> Result<Option<OwnChecker>, SetupError> {
+fn read_checker(reader: &Reader<'_>, mut home: Home) -> Result<Option<OwnChecker>, SetupError> {
     let Some(command) = reader.text("checker") else { return Ok(None) };
     if command == "spec" {
         return Ok(Some(OwnChecker::Spec));
@@ -139,6 +140,7 @@ fn read_checker(reader: &Reader<'_>, home: Home) -> Result<Option<OwnChecker>, S
     let of_shell =
         reader.table::<String>("env")?.into_iter().filter(|(_, text)| text.contains(VARIABLE_START));
     let variables = of_shell.map(|(name, text)| reader.variable(name, &text, |value| value));
+    home.share_paths_in(&command);
     let checker = CheckerProgram { program, variables: variables.collect::<Result<_, _>>()?, home };
     Ok(Some(OwnChecker::Program(Box::new(checker))))
 }

@@ -22,10 +22,38 @@ pub fn search_path() -> MutexGuard<'static, SearchPath> {
     PATH.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Programs get only the variables that find their code, so that a replay does not depend on the shell.
+pub const INHERITED: [&str; 24] = [
+    "PATH",
+    "LD_LIBRARY_PATH",
+    "PYTHONPATH",
+    "PYTHONHOME",
+    "PYTHONUSERBASE",
+    "PYENV_ROOT",
+    "PYENV_VERSION",
+    "NODE_PATH",
+    "VOLTA_HOME",
+    "GEM_HOME",
+    "GEM_PATH",
+    "RUBYLIB",
+    "RBENV_VERSION",
+    "JAVA_HOME",
+    "CLASSPATH",
+    "PERL5LIB",
+    "ERL_LIBS",
+    "LUA_PATH",
+    "LUA_CPATH",
+    "DOTNET_ROOT",
+    "RUSTUP_HOME",
+    "RUSTUP_TOOLCHAIN",
+    "ASDF_DATA_DIR",
+    "MISE_DATA_DIR",
+];
+
 /// The start of `{env:NAME}`, by which a value of the setting `env` takes a variable from the user's shell.
 pub const VARIABLE_START: &str = "{env:";
 
-/// A value that the command line gives for such a variable is in the environment, with this before its name.
+/// The name of such a variable begins with this if it stands for a value of the command line.
 pub const TYPED_PREFIX: &str = "MISRULE_ENV_";
 
 /// Whether such a variable counts as empty if it is not set. Otherwise its target does not open.
@@ -33,7 +61,7 @@ pub static MAY_LACK_VARIABLES: AtomicBool = AtomicBool::new(false);
 
 /// The variable with the path of a file to which targets add the real files that their programs run or read.
 /// Each entry is the name of a group of nodes, an absolute path and a zero byte. The name is empty for a
-/// program that is not under test, such as a start script.
+/// program that is not under test, such as a start script. An entry with `-` before it cancels one without.
 pub const SOURCES_FILE: &str = "MISRULE_SOURCES";
 
 /// Returns the CPU time of killed programs that Linux does not add to this process. It is set once a target

@@ -11,6 +11,8 @@ use misrule_files::schedules::Loaded;
 use misrule_files::spec::{COPY, Spec};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
+use misrule_host::variables::typed_in;
+use misrule_models::stable_hash;
 use misrule_search::SnapshotUse;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +26,9 @@ pub(super) struct Identity {
     executable: u64,
     /// Hashes of the files of node programs, by their paths.
     programs: BTreeMap<String, u64>,
+    /// A checksum of the values of `--set env`. It is this short so that it gives no secret away.
+    #[serde(default)]
+    variables: u16,
     pub(super) corpus: u64,
     /// A hash of the seeds that the campaign began with, if it had any.
     #[serde(default)]
@@ -50,6 +55,7 @@ impl Identity {
             },
             executable: executable.map_err(|error| Error::unreadable(&program, &error))?,
             programs: programs::of_nodes(session, plan),
+            variables: stable_hash(&typed_in(&plan.options.set)) as u16,
             corpus: corpus::hash(corpus, &plan.search.bugs),
             seeds: None,
             records_behavior: plan.search.records_behavior,
@@ -88,6 +94,11 @@ impl Identity {
                 "the campaign has `{key} = {theirs}`, and this is `{key} = {mine}`: leave the option out, \
                  or start a new campaign"
             ),
+            _ if self.variables != theirs.variables => {
+                "the campaign began with another value of `--set env`: give that value, or start a new \
+                 campaign"
+                    .to_owned()
+            }
             _ if self.options.stages != theirs.options.stages => {
                 "the scenario has changed since the campaign began: restore it, or start a new campaign"
                     .to_owned()

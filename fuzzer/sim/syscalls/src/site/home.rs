@@ -26,20 +26,27 @@ pub(super) struct Home {
 impl Home {
     pub(super) fn shown(&self, path: &Path) -> Shown {
         let Ok(rest) = path.strip_prefix(&self.place) else { return Shown::Whole };
-        // Names with a dot hold configuration, which may look like code.
+        if self.shared.iter().any(|shared| rest.starts_with(shared)) {
+            return Shown::Whole;
+        }
+        // At the top, names with a dot hold configuration, which may look like code.
         let may_be_code = rest.as_os_str().as_bytes().first().is_some_and(|first| *first != b'.');
+        let above = || path.ancestors().take_while(|it| *it != self.place);
         let is_software = |it: &Path| MARKS_OF_SOFTWARE.iter().any(|name| it.join(name).exists());
-        if self.shared.iter().any(|shared| rest.starts_with(shared))
-            || may_be_code && path.ancestors().take_while(|it| *it != self.place).any(is_software)
-        {
-            Shown::Whole
-        } else if path == self.place
+        if path == self.place
             || self.shared.iter().any(|shared| shared.starts_with(rest))
-            || may_be_code && holds_code(path)
+            || may_be_code && !above().any(is_private) && (above().any(is_software) || holds_code(path))
         {
             Shown::Part
         } else {
             Shown::Nothing
         }
     }
+}
+
+/// Whether it is like `.env` or `.git`, and not like `.venv` or `node_modules/.pnpm`.
+fn is_private(path: &Path) -> bool {
+    let is_dotted = path.file_name().is_some_and(|name| name.as_bytes().starts_with(b"."));
+    let is_of_package = || path.iter().any(|name| name == "node_modules");
+    is_dotted && (path.ends_with(".git") || !is_of_package() && !holds_code(path))
 }
