@@ -34,7 +34,9 @@ fn assert_all(told: &Value, verdict: &str, says: &str) {
 #[ignore = "slow"]
 fn a_failure_that_the_base_has_is_reported_and_the_search_goes_on() {
     let folder = with_base("");
-    let gate = |flags: &str| folder.json(&format!("{GATE} --set bug=ignore-no-vote --steps 6000 {flags}"));
+    // Nearly all executions meet this bug.
+    let bug = "--set bug=ignore-no-vote --waive beyond-known";
+    let gate = |flags: &str| folder.json(&format!("{GATE} {bug} --steps 6000 {flags}"));
     let [alone, shared] = ["--workers 0", "--workers 2 --out run"].map(gate);
     assert_all(&alone, "pass", "has this failure too");
     assert!(alone["steps"].as_u64() >= Some(6000), "{alone}");

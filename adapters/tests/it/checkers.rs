@@ -197,14 +197,12 @@ fn nightly_schedules_of_hard_bugs_fail_only_with_their_bug() {
 
 /// The checker `regression` checks entries of the corpus, which is below the working directory.
 #[test]
-fn a_corpus_entry_that_behaves_otherwise_is_a_failure() {
-    for (kind, failures) in [("fails", 1), ("passes", 0)] {
+fn a_corpus_entry_whose_failure_is_gone_is_no_pass() {
+    for (kind, verdict) in [("fails", "changed"), ("passes", "pass")] {
         let project = Folder::new(&format!("checkers-{kind}"));
         let schedule = std::fs::read(folder().join(format!("regression/{kind}.schedule"))).unwrap();
         project.write("corpus/canary-passes/entry.schedule", schedule);
         let shown = project.json("fuzz canary-passes --seed 1 --executions 1 --json --quiet");
-        let found = shown["failures"].as_array().unwrap();
-        assert_eq!(found.len(), failures, "{shown:#}");
-        assert!(found.iter().all(|failure| failure["checker"] == "regression"), "{shown:#}");
+        assert!(shown["verdict"] == verdict && shown["failures"][0].is_null(), "{shown:#}");
     }
 }

@@ -12,6 +12,7 @@ use misrule_campaign::Limits;
 use misrule_campaign::bugs::{Filed, Filing};
 use misrule_campaign::corpus::regress::scenario_in;
 use misrule_engine::Fingerprint;
+use misrule_engine::bugs::Need;
 use misrule_files::bugs;
 use misrule_files::described::{Described, Tie};
 use misrule_files::listing::schedules_in;
@@ -252,13 +253,19 @@ fn file_under_bug(
         let what = if added.is_empty() { &already } else { "now excuses a failure of" };
         writeln!(session.out, "{} {what}", clean(&bug.path.display().to_string()))?;
         for rule in added {
-            let needs: Vec<String> = rule.needs.iter().map(ToString::to_string).collect();
-            let needs = if needs.is_empty() {
-                "whatever it needs".to_owned()
-            } else {
-                format!("if it needs {}", needs.join(", "))
+            let words = |needs: &[Need]| needs.iter().map(ToString::to_string).collect::<Vec<_>>();
+            let needs = match words(&rule.needs).join(", ") {
+                all if all.is_empty() => "whatever it needs".to_owned(),
+                all => format!("if it needs {all}"),
             };
             writeln!(session.out, "  {}", clean(&format!("{}, {needs}", rule.properties.join(" or "))))?;
+            if !rule.fails_in.is_empty() {
+                writeln!(
+                    session.out,
+                    "    but only in a step {}",
+                    clean(&words(&rule.fails_in).join(" or "))
+                )?;
+            }
         }
     }
     Ok(Some(bug.name))

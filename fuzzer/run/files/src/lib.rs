@@ -28,6 +28,7 @@ pub mod processor;
 pub mod progress;
 mod renumber;
 pub mod resolve;
+mod run_contents;
 pub mod schedules;
 pub mod shown;
 pub mod spec;

@@ -4,10 +4,10 @@
 
 use crate::described::Tie;
 use crate::failures::Record;
-use crate::folder::contents::Contents;
 use crate::folder::{Folder, MINIMIZED, directories, is_run_name};
 use crate::migrate::Layout;
 use crate::progress::{read, read_status};
+use crate::run_contents::Contents;
 use misrule_host::clock::day_of;
 use misrule_host::exit::Error;
 use misrule_host::files::lock;

@@ -80,8 +80,12 @@ fn kinds_of_requests(
         let sums = kinds.entry(*name).or_default();
         *sums = (sums.0 + asked, sums.1 + succeeded);
     }
-    // Processes also count requests that are no calls of clients. But only the world counts a missing key or
-    // a mismatch as served, and a checker learns as much from those as from a value.
+    // Servers leave out the write of the liveness phase, which the world would count.
+    if plan.target.is_of_servers() {
+        return kinds;
+    }
+    // Maelstrom programs count a missing key or a mismatch as an error. The world counts it as served, since
+    // a checker learns as much from it as from a value.
     for &(name, asked) in &tally.asked {
         let served = tally.served.iter().find(|(known, _)| *known == name).map_or(0, |(_, count)| *count);
         let sums = kinds.entry(name).or_default();

@@ -131,8 +131,9 @@ impl BugFile {
     pub fn new(directory: &Path, name: &str, since: &str) -> Result<Self, Error> {
         let since = string(since);
         let text = format!(
-            "# Each [[excuse]] describes failures of this bug: they break one of its properties, and cannot\n\
-             # happen without each of its needs. Any other failure is new.\n\
+            "# Each [[excuse]] describes failures of this bug: they break one of its properties, cannot\n\
+             # happen without each of its needs, and show in one of its `fails-in` steps, if it has any.\n\
+             # Any other failure is new.\n\
              format = {FORMAT}\nstate = \"open\"\nsince = {since}\nlink = \"\"\nschedules = []\n"
         );
         read::parse(&path_of(directory, name), text)

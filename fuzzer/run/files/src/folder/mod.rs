@@ -1,7 +1,6 @@
 //! Run directories: every file is written under a temporary name and renamed, so that a run that is killed at
 //! any moment leaves whole files.
 
-pub(crate) mod contents;
 mod layout;
 mod name;
 
@@ -22,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 /// The file that marks a run directory as created on this machine, and not copied.
-const ORIGIN: &str = ".origin";
+pub(crate) const ORIGIN: &str = ".origin";
 
 /// The directory of one run.
 #[derive(Clone, Debug)]

@@ -1,6 +1,6 @@
 //! Tells the files that a campaign writes into its run directory from those that the user has put there.
 
-use super::{AS_FOUND, INCONCLUSIVE, MINIMIZED, Name, ORIGIN};
+use crate::folder::{AS_FOUND, INCONCLUSIVE, MINIMIZED, Name, ORIGIN};
 use crate::migrate::Layout;
 use std::fs;
 use std::io::{self, ErrorKind};
