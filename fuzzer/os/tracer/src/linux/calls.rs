@@ -6,12 +6,13 @@ use super::files::wants_all;
 use super::filter::PREVENTS_SNAPSHOT;
 use super::streams::Stream;
 use super::sys::{is_interruption, number};
-use super::thread::{Awaited, Id};
+use super::thread::{Awaited, Id, Thread};
 use super::timeouts::Timeout;
 use super::tracer::Tracer;
 use crate::step::Inexact;
-use std::io;
+use libc::c_int;
 use std::time::Duration;
+use std::{fs, io};
 
 /// A sleep of at most this length only yields the processor.
 const YIELD_MAX: Duration = Duration::from_micros(5);
@@ -115,6 +116,32 @@ impl Tracer {
                 self.yield_turn(id);
             }
             _ => {}
+        }
+    }
+}
+
+impl Tracer {
+    /// Looks at the call that the thread is about to make. It goes by descriptors, for which Linux has
+    /// followed all links and mounts.
+    pub(super) fn note_sources(&mut self, id: Id) {
+        if self.findings.sources.is_none() {
+            return;
+        }
+        let Thread { call, tid, process, .. } = *self.thread(id);
+        let serves = match number(&call) {
+            libc::SYS_listen => true,
+            libc::SYS_socket => matches!(call.rdi as c_int, libc::AF_INET | libc::AF_INET6),
+            libc::SYS_read | libc::SYS_readv | libc::SYS_write | libc::SYS_writev
+                if self.server.is_none() =>
+            {
+                matches!(self.file(id, call.rdi), File::Own(Stream::Input | Stream::Output))
+            }
+            _ => false,
+        };
+        let uses_file = matches!(number(&call), libc::SYS_read | libc::SYS_close);
+        let file = uses_file.then(|| fs::read_link(tid.path_of(call.rdi)).ok()).flatten();
+        if let Some(sources) = &mut self.findings.sources {
+            sources.note(process, file, serves);
         }
     }
 }

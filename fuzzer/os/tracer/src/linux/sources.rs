@@ -1,11 +1,8 @@
 //! Lists the real files that a program runs or reads, and tells those of the service from those of its start
 //! scripts.
 
-use super::descriptors::File;
-use super::streams::Stream;
-use super::sys::{Tid, number};
-use super::thread::{Id, Thread};
-use super::tracer::Tracer;
+use super::sys::Tid;
+use super::thread::Id;
 use crate::step::{Source, Usage};
 use libc::c_int;
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,7 +69,7 @@ impl Sources {
         }
     }
 
-    fn note(&mut self, process: Id, file: Option<PathBuf>, serves: bool) {
+    pub(super) fn note(&mut self, process: Id, file: Option<PathBuf>, serves: bool) {
         let Some(&position) = self.positions.get(&process) else { return };
         if serves && !self.loaded[position].is_service {
             // A program that has failed may be the service, until another takes over, as in a loop of tries.
@@ -84,32 +81,6 @@ impl Sources {
         // The link of a pipe, a socket or a simulated file is no path.
         if let Some(path) = file.filter(|path| path.is_absolute() && files.insert(path.clone())) {
             self.new.push(Source { path, usage: if *is_service { Usage::Service } else { Usage::Other } });
-        }
-    }
-}
-
-impl Tracer {
-    /// Looks at the call that the thread is about to make. It goes by descriptors, for which Linux has
-    /// followed all links and mounts.
-    pub(super) fn note_sources(&mut self, id: Id) {
-        if self.findings.sources.is_none() {
-            return;
-        }
-        let Thread { call, tid, process, .. } = *self.thread(id);
-        let serves = match number(&call) {
-            libc::SYS_listen => true,
-            libc::SYS_socket => matches!(call.rdi as c_int, libc::AF_INET | libc::AF_INET6),
-            libc::SYS_read | libc::SYS_readv | libc::SYS_write | libc::SYS_writev
-                if self.server.is_none() =>
-            {
-                matches!(self.file(id, call.rdi), File::Own(Stream::Input | Stream::Output))
-            }
-            _ => false,
-        };
-        let uses_file = matches!(number(&call), libc::SYS_read | libc::SYS_close);
-        let file = uses_file.then(|| fs::read_link(tid.path_of(call.rdi)).ok()).flatten();
-        if let Some(sources) = &mut self.findings.sources {
-            sources.note(process, file, serves);
         }
     }
 }

@@ -10,8 +10,12 @@ use misrule_search::{Outcome, Summary};
 use misrule_world::{ChoiceKind, Requests};
 use std::collections::BTreeMap;
 
-/// Faults may keep a sound target from serving fewer requests of one kind than this.
-const REQUESTS_MIN: u64 = 10;
+/// Faults keep a sound target from serving many requests. So a kind that was never served is suspect only if,
+/// at the rate of the other kinds, this many would have been. By chance, that happens once in a thousand.
+const EXPECTED_MIN: u64 = 7;
+
+/// After this many requests of one kind, one must have been served, whatever that rate.
+const REQUESTS_ENOUGH: u64 = 300;
 
 /// If fewer requests succeed, the checkers see little.
 const RARELY: Demand = Demand::Percent(1);
@@ -58,9 +62,12 @@ pub(super) fn requests(counted: Counted<'_>) -> Vec<Obligation> {
         ),
     };
     let all = Obligation::new("requests", served, asked, lack).warns_below(RARELY);
+    let (all_asked, all_served) = (asked, served);
     let kind = |(name, (asked, served)): (&str, (u64, u64))| {
+        let needed = (EXPECTED_MIN * (all_asked - asked)).checked_div(all_served - served);
+        let chances_min = needed.map_or(REQUESTS_ENOUGH, |needed| needed.min(REQUESTS_ENOUGH));
         let lack = format!("no `{name}` request ever succeeded ({} asked); {advice}", grouped(asked));
-        Obligation::new(format!("request:{name}"), served, asked, lack).after(REQUESTS_MIN)
+        Obligation::new(format!("request:{name}"), served, asked, lack).after(chances_min)
     };
     (asked > 0).then_some(all).into_iter().chain(kinds.into_iter().map(kind)).collect()
 }

@@ -7,7 +7,6 @@ mod name;
 pub use layout::{AS_FOUND, FAILURES, INCONCLUSIVE, MINIMIZED};
 pub use name::{Name, SAFE_MAX, failure_id, id, safe};
 
-use crate::progress;
 use misrule_host::clock;
 use misrule_host::exit::Error;
 pub use misrule_host::files::{check_new, read, write, write_new};
@@ -97,8 +96,10 @@ impl Folder {
 
     /// Whether misrule made this run directory on this machine.
     pub(crate) fn is_made_here(path: &Path) -> bool {
+        let file = path.join(ORIGIN);
         origin(path).is_ok_and(|origin| {
-            progress::read(&path.join(ORIGIN)).is_ok_and(|found| found == origin.as_bytes())
+            let has_its_size = file.metadata().is_ok_and(|found| found.len() == origin.len() as u64);
+            has_its_size && fs::read(&file).is_ok_and(|found| found == origin.as_bytes())
         })
     }
 
