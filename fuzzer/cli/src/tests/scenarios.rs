@@ -100,6 +100,16 @@ fn a_scenario_becomes_a_minimized_schedule_with_a_comment_at_each_stage() {
 }
 
 #[test]
+fn a_kept_schedule_that_matches_a_scenario_counts() {
+    let sandbox = project(THRICE);
+    sandbox.run_with(&relay(Code::Sound), FUZZ).expect(0);
+    sandbox.write("corpus/relay/thrice.schedule", &sandbox.read("run/goal.schedule"));
+    let line = "fuzz relay --goal thrice --seed 1 --executions 1 --steps-max 8 --workers 0 --json";
+    let ran = sandbox.run_with(&relay(Code::Sound), line);
+    assert_eq!(ran.json()["scenario"]["matched"], 4, "{ran:?}");
+}
+
+#[test]
 fn no_try_of_a_climb_draws_a_fault_that_the_profile_or_the_contract_lacks() {
     let sandbox = project("[[scenario]]\nname = \"thrice\"\nstages = [\"acknowledged at a 9 times\"]\n");
     for (flags, may_crash) in [("", true), ("--faults none", false), ("--contract fifo,no-crash", false)] {

@@ -255,15 +255,16 @@ impl<'a> FuzzLoop<'a> {
     }
 
     /// Executes a known schedule, such as an entry of the regression corpus, so that it feeds the archive.
+    /// Returns whether they could run.
     pub(crate) fn feed(
         &mut self,
         choices: &[Choice],
         combination: Combination,
         draws: Option<u64>,
-    ) -> Result<(), CampaignError> {
+    ) -> Result<bool, CampaignError> {
         // The campaign's lenses may not work with these settings.
         if self.executor.enter(combination).is_err() {
-            return Ok(());
+            return Ok(false);
         }
         // Two entries may have the same choices under different settings.
         let id = if self.combinations.is_some() {
@@ -273,7 +274,7 @@ impl<'a> FuzzLoop<'a> {
         };
         let recipe = Recipe { draws, combination, ..Recipe::of(id, choices.to_vec()) };
         let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
-        self.evaluate(&input).map(drop)
+        self.evaluate(&input).map(|_| true)
     }
 
     /// Executes the campaign's seed at this position. Returns whether that is a solution.

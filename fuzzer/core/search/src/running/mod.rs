@@ -260,14 +260,24 @@ impl TaskRunner<'_> {
         let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws_choice(*choice));
         if has_same_setup && fits_profile && !setup.lenses.is_empty() {
             // With another seed, processes would have other timeouts.
-            self.fuzz.feed(
+            let has_run = self.fuzz.feed(
                 choices,
                 combination,
                 target.capabilities().starts_programs.then_some(entry.seed),
             )?;
-            self.is_cut();
+            // Branches from the entry's states do not match again the stages that it has matched.
+            if !self.is_cut() && has_run {
+                self.count_stages();
+            }
         }
         Ok(())
+    }
+
+    /// Notes how far the last execution has come in the campaign's scenario.
+    fn count_stages(&mut self) {
+        if let Some((facet, stages)) = self.campaign.stages() {
+            self.result.summary.staged.count(facet, stages, self.fuzz.observed());
+        }
     }
 
     /// Whether the last execution was cut short, which stops the task.
@@ -375,9 +385,7 @@ impl TaskRunner<'_> {
         if self.is_cut() {
             return Ok(ControlFlow::Break(()));
         }
-        if let Some((facet, stages)) = self.campaign.stages() {
-            self.result.summary.staged.count(facet, stages, self.fuzz.observed());
-        }
+        self.count_stages();
         if self.result.summary.witness.is_none() && self.has_reached_goal() {
             self.result.summary.witness = Some(KeptExecution::of(self.fuzz.observed()));
             if options.stop_at_goal {

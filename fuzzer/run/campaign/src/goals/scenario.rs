@@ -164,8 +164,12 @@ fn obstacle(subject: &Subject, target: &Target, setup: &Setup, faults: FaultProf
     let mut weights = (0..PROFILES).map(|seed| faults.weights(&mut Rng::new(seed)));
     let contract = setup.contract;
     let (is_allowed, is_drawn) = match *subject {
-        Subject::Predicate(ref name) if name == "backlog" => {
-            return Some("it is a size that guides the search, and no condition".to_owned());
+        // The user may have a predicate of that name too.
+        Subject::Predicate(ref name)
+            if name == "backlog"
+                && target.predicates_with(setup).iter().any(|it| it.name == name && it.class == "log") =>
+        {
+            return Some("`backlog` is a size that guides the search, and no condition".to_owned());
         }
         Subject::Log(_) | Subject::Function(_) | Subject::Fault(..) if !target.is_of_servers() => {
             return Some("only servers have this event".to_owned());
