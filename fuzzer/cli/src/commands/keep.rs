@@ -262,7 +262,7 @@ fn file_under_bug(
             if !rule.fails_in.is_empty() {
                 writeln!(
                     session.out,
-                    "    but only in a step {}",
+                    "    and shows in no other delivery, timer or local step than {}",
                     clean(&words(&rule.fails_in).join(" or "))
                 )?;
             }

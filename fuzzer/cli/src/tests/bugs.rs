@@ -130,7 +130,11 @@ fn a_very_long_execution_gets_its_rule_without_neighbors() {
         let kept = sandbox.run_with(&code, &format!("keep {name} --name {name}"));
         assert!(kept.out.contains("nothing-lost, if it needs deliver Sync"), "{kept:?}");
         let file = sandbox.read(&format!("corpus/store/{name}.bug.toml"));
-        assert_eq!(file.contains("fails-in = "), kept.out.contains("but only in a step "), "{file} {kept:?}");
+        assert_eq!(
+            file.contains("fails-in = "),
+            kept.out.contains("and shows in no other "),
+            "{file} {kept:?}"
+        );
         assert_eq!(file.contains("failing-neighbors = "), name == "short", "{file}");
     }
 }

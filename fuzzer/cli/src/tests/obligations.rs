@@ -223,3 +223,8 @@ fn a_guard_that_has_drifted_prevents_a_pass() {
         assert!(ran.code == code && ran.out.contains("guards pass") == (code == 0), "{ran:?}");
     }
 }
+
+#[test]
+fn a_misspelled_waiver_is_refused() {
+    fuzz(&Sandbox::new(), &register(), "--waive reqest:read").expect_err(64, "did you mean `request`?");
+}

@@ -8,7 +8,7 @@ use crate::goals::following::{self, Following};
 use crate::goals::scenario;
 use crate::options::{CAMPAIGN, Options, Start};
 use crate::plan::lenses::{lens_and_views, spelled};
-use crate::verdict::Account;
+use crate::verdict::{Account, check_name};
 use crate::{goals, options::vary};
 use misrule_engine::{Budget, Combination, Drawn};
 use misrule_files::counterexample::{Counterexample, Reading};
@@ -194,6 +194,7 @@ impl<'a> Plan<'a> {
 
     /// Opens the target once, so that invalid options are refused before a directory is made.
     pub(crate) fn check(&self) -> Result<(), Error> {
+        self.options.waive.iter().try_for_each(|name| check_name(name))?;
         let mut run = self.open(Combination::default())?;
         goals::check(&self.attached, &self.setup, &self.options, &mut *run, &self.scenarios)?;
         let mut others =

@@ -3,7 +3,7 @@
 
 mod obligation;
 
-pub(crate) use obligation::Demand;
+pub(crate) use obligation::{Demand, check_name};
 pub use obligation::{Obligation, Standing};
 
 use misrule_files::failures::Saved;

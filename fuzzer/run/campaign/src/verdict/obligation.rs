@@ -1,6 +1,22 @@
 //! One thing that a campaign is to check, with a count of how often it did.
 
+use misrule_host::exit::Error;
 use serde_json::{Value, json};
+
+/// The words with which the name of an obligation can begin. A colon and a subject may follow.
+const KINDS: &str = "app app-connections assertions availability base batches beyond-known checker \
+    confirmation counterexample errors excuse executions fatal-execution fault goal guards \
+    input last-step liveness messages model overlap pattern request requests results \
+    serving skips spec spec-liveness steady steps tasks tests until vary";
+
+/// Refuses a name that no obligation can have.
+pub(crate) fn check_name(name: &str) -> Result<(), Error> {
+    let kind = name.split_once(':').map_or(name, |(kind, _)| kind);
+    if KINDS.split(' ').any(|known| known == kind) {
+        return Ok(());
+    }
+    Err(Error::unknown("obligation", kind, KINDS.split(' ')))
+}
 
 /// How often something must have been checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,6 +89,7 @@ impl Obligation {
     /// Something that the user has asked for. A pass needs it once.
     pub(crate) fn new(name: impl Into<String>, count: u64, of: u64, lack: impl Into<String>) -> Self {
         let name = name.into();
+        debug_assert!(check_name(&name).is_ok(), "nobody could waive `{name}`");
         Self { name, count, of, lack: lack.into(), need: Demand::Once, wish: Demand::Nothing, chances_min: 0 }
     }
 

@@ -132,7 +132,7 @@ impl BugFile {
         let since = string(since);
         let text = format!(
             "# Each [[excuse]] describes failures of this bug: they break one of its properties, cannot\n\
-             # happen without each of its needs, and show in one of its `fails-in` steps, if it has any.\n\
+             # happen without each of its needs, and show in no step that its `fails-in` rules out.\n\
              # Any other failure is new.\n\
              format = {FORMAT}\nstate = \"open\"\nsince = {since}\nlink = \"\"\nschedules = []\n"
         );
