@@ -27,8 +27,8 @@ part          a lens that counts several kinds of points has a row for each, in 
 points        coverage points at the end
 steps to 90%  how long the run took to reach 90% of those points
 growth        how fast coverage grew at the end: 0 is flat, 1 is linear
-once          points that only one execution reached
-median, max   executions that reached a point
+once          points that only one measured execution reached
+median, max   measured executions that reached a point; a strategy may run others without lenses
 ";
 
 /// Shows whether the lenses of a campaign were too coarse or too fine, and what it never reached
