@@ -122,12 +122,12 @@ fn check_name(flag: &str, name: &str) -> Result<(), Error> {
 /// The schedules of a run's failures that the corpus lacks. The shortest comes first, because its rules
 /// excuse the most.
 fn new_failures(arguments: &Arguments, session: &Session<'_>, run: &Path) -> Result<Vec<PathBuf>, Error> {
-    if arguments.name.is_some() {
-        return Err(Error::Usage("--name is for one failure; --bug names the bug of a whole run".to_owned()));
-    }
     let read = |(_, path): (_, PathBuf)| Some((Record::read(&session.at(&path))?, path));
     let mut all: Vec<_> = named::failures_of(session, run).filter_map(read).collect();
     all.retain(|(record, _)| (!record.known || record.on_base) && record.corpus_entry().is_none());
+    if arguments.name.is_some() && all.len() > 1 {
+        return Err(Error::Usage("--name is for one failure; --bug names the bug of a whole run".to_owned()));
+    }
     all.sort_by_key(|(record, _)| record.steps_minimized);
     all.iter().map(|(_, path)| named::schedule(session, path)).collect()
 }

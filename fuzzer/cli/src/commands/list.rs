@@ -38,6 +38,22 @@ const LENSES: [(&str, &str); 15] = [
     ("lags", "the same, with each number's distance from the highest"),
 ];
 
+/// What a coverage point of this lens is, unless it is the user's own. That may have the name of one of ours,
+/// but ours come in families.
+fn about_lens(target: &Target, lens: &str) -> Option<&'static str> {
+    let about = |all: &[(&str, &'static str)], name| all.iter().find(|it| it.0 == name).map(|it| it.1);
+    let Some((name, _)) = lens.split_once('@') else { return about(&SIGNALS, lens) };
+    let has = |name| target.lenses.iter().any(|lens| lens.split('@').next() == Some(name));
+    let is_ours = match name {
+        "predicates" | "state" => true,
+        "branches" => has("predicates"),
+        "activity" | "functions" | "words" | "ranks" | "lags" => target.is_of_servers(),
+        "waiting" if target.capabilities().starts_programs => true,
+        _ => ["message", "persistence", "detailed"].into_iter().all(has),
+    };
+    about(&LENSES, name).filter(|_| is_ours)
+}
+
 /// The names of `--until` for what a model finds. Its properties and refusals have names of their own too.
 const OF_MODEL: [(&str, &str); 3] = [
     ("model", "any step that the model refuses"),
@@ -149,8 +165,7 @@ fn in_full(target: &Target, chosen: &Setup, scenarios: &[String], out: &mut Stri
     let signals = defaults.iter().map(String::as_str).filter(|name| !target.lenses.contains(name));
     for lens in target.lenses.iter().copied().chain(signals) {
         let mark = if defaults.iter().any(|name| name == lens) { "  (default)" } else { "" };
-        let mut all = LENSES.iter().chain(&SIGNALS);
-        let about = all.find(|(name, _)| lens.split('@').next() == Some(name)).map_or("", |(_, it)| it);
+        let about = about_lens(target, lens).unwrap_or_default();
         let _ = writeln!(out, "{}", format!("  {:<27}  {about}", format!("{lens}{mark}")).trim_end());
     }
     predicates(target, out);

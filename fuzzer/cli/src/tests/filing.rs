@@ -119,3 +119,10 @@ fn a_repair_never_takes_another_panic_in_the_same_file_and_step_for_the_recorded
     }
     assert!(is_refused());
 }
+
+#[test]
+fn a_run_with_one_failure_can_be_kept_under_a_name() {
+    let sandbox = Sandbox::new();
+    sandbox.found();
+    sandbox.run("keep found --name counts").expect_out(0, "file=corpus/toy/counts.schedule");
+}

@@ -133,3 +133,14 @@ fn messages_that_one_step_sends_to_one_node_are_numbered() {
     let names: Vec<_> = ran.out.split_whitespace().filter(|word| word.starts_with("Push@")).collect();
     assert_eq!(names, ["Push@0.3", "Push@0", "Push@0.1"], "{ran:?}");
 }
+
+#[test]
+fn a_lens_of_the_user_gets_no_description_of_ours() {
+    let target = swarm().lenses(&["lags@impl", "detailed@impl"]);
+    let ran = Sandbox::new().run_with(&[target], "list swarm");
+    for name in ["lags@impl", "detailed@impl"] {
+        let line = ran.out.lines().find(|line| line.trim_start().starts_with(name)).unwrap();
+        assert_eq!(line.replace("(default)", "").trim(), name);
+    }
+    assert!(ran.out.lines().any(|line| line.contains(" shape ") && line.contains("step")), "{ran:?}");
+}
