@@ -151,7 +151,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         workers.len(),
         workers[0].is_some(),
     );
-    if !arguments.dry_run {
+    if !arguments.dry_run && session.at(&folder.shown).is_dir() {
         crate::report::Files::check(session, &folder.shown, true)?;
     }
     let taken = if arguments.dry_run { None } else { Some(folder.take()?) };
