@@ -102,8 +102,8 @@ fn output_for_people_has_one_label_for_a_failure_and_spells_options_as_they_are_
 #[test]
 fn list_explains_lenses_and_leaves_out_the_faults_of_servers() {
     let list = Sandbox::new().run("list toy").out;
-    let lens = list.lines().find(|line| line.starts_with("  pairs@impl")).unwrap();
-    assert!(lens.contains("the roles of two nodes"), "{list}");
+    let lens = list.lines().find(|line| line.starts_with("  shape")).unwrap();
+    assert!(lens.contains("the kinds of a step"), "{list}");
     assert!(list.contains("no-crash") && !list.contains("no-pause") && !list.contains("wipe="), "{list}");
 }
 
