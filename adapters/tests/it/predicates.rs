@@ -100,6 +100,8 @@ fn the_command_line_lists_and_picks_predicates() {
     let (kv, raft) = (run("list kv").1, run("list raft").1);
     assert!(kv.contains("predicates@impl") && kv.contains("deposed"), "{kv}");
     assert!(raft.contains("predicates@model") && raft.contains("bare-election"), "{raft}");
+    let pairs = raft.lines().find(|line| line.starts_with("  pairs@")).unwrap();
+    assert!(pairs.contains("the roles of two nodes"), "{raft}");
     let (code, text) = run("fuzz raft --lens predicates:guard+deposed:2 --steps 200 --seed 1");
     assert!(code == Some(0) && text.contains("predicates:guard+deposed:2@model"), "{text}");
     for (target, lens, why) in [

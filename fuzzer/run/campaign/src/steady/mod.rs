@@ -310,6 +310,7 @@ mod tests {
             let steady =
                 SteadyExecution { options, setup, traffic: Traffic::default(), took, end, failure: None };
             assert_eq!(steady.verdict(), verdict, "{end:?}, {availability:?}");
+            assert_eq!(steady.obligations().count(), usize::from(verdict == Verdict::Unknown));
             assert_eq!(steady.note().is_some(), end != End::Complete);
         }
     }
