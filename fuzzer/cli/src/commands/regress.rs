@@ -147,11 +147,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Ok(INTERRUPTED);
     }
     let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
-    Ok([UNWRITTEN, INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(if is_gone {
-        OK
-    } else {
-        FOUND
-    }))
+    let of_closing = if is_gone { OK } else { FOUND };
+    Ok([UNWRITTEN, INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(of_closing))
 }
 
 /// The schedules below a directory, and their bugs. Warns of what will not be replayed.

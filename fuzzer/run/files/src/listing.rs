@@ -4,6 +4,7 @@ use crate::folder::INCONCLUSIVE;
 use misrule_host::exit::{Error, is_shortage};
 use misrule_host::session::Session;
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
@@ -107,4 +108,10 @@ fn is_example_of_run(path: &Path) -> bool {
 /// Whether it is a pipe or a device, which may never be read to its end.
 fn is_special(path: &Path) -> bool {
     path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir())
+}
+
+/// Whether a file is named as a coverage corpus names its schedules: by a hash of the content.
+pub fn is_named_by_content(path: &Path) -> bool {
+    let stem = path.file_stem().map_or_default(OsStr::as_encoded_bytes);
+    stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
 }

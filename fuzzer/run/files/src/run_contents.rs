@@ -1,6 +1,7 @@
 //! Tells the files that a campaign writes into its run directory from those that the user has put there.
 
 use crate::folder::{AS_FOUND, INCONCLUSIVE, MINIMIZED, Name, ORIGIN};
+use crate::listing::is_named_by_content;
 use crate::migrate::Layout;
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -94,12 +95,11 @@ fn is_own_directory(names: &[&str], layout: Layout) -> bool {
 
 /// Whether the campaign writes this file, in one of its own directories.
 fn is_own_file(names: &[&str], layout: Layout) -> bool {
-    let is_hash = |stem: &str| stem.len() == 16 && stem.bytes().all(|byte| byte.is_ascii_hexdigit());
     match names {
         [.., name] if is_part(name) => true,
         [name] => OF_RUN.contains(name) || name.starts_with("worker-") && ending(name) == Some("journal"),
         ["state", .., name] => ending(name).is_none_or(|ending| ending.starts_with("damaged-")),
-        ["corpus", name] => name.strip_suffix(".schedule").is_some_and(is_hash),
+        ["corpus", name] => ending(name) == Some("schedule") && is_named_by_content(Path::new(name)),
         ["spec-copy", name] => matches!(ending(name), Some("tla" | "cfg")),
         [failures, _] if *failures == layout.failures => false,
         [.., name] => OF_FAILURE.contains(name) || [layout.json, layout.page].contains(name),

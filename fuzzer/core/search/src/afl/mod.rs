@@ -255,7 +255,7 @@ impl<'a> FuzzLoop<'a> {
     }
 
     /// Executes a known schedule, such as an entry of the regression corpus, so that it feeds the archive.
-    /// Returns whether they could run.
+    /// Returns whether it could run.
     pub(crate) fn feed(
         &mut self,
         choices: &[Choice],

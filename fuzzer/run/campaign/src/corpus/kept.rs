@@ -1,12 +1,12 @@
 //! The regression corpus of a campaign: `corpus/TARGET/*.schedule`.
 
-use super::{CorpusFile, coverage};
+use super::CorpusFile;
 use crate::plan::Plan;
 use misrule_engine::bugs::Bug;
 use misrule_files::bugs::{self, BugFile, State};
 use misrule_files::commands;
 use misrule_files::described::{Described, Tie};
-use misrule_files::listing::schedules_in;
+use misrule_files::listing::{is_named_by_content, schedules_in};
 use misrule_files::schedules::{self, Loaded};
 use misrule_files::spec::Spec;
 use misrule_host::deadline::Deadline;
@@ -61,8 +61,7 @@ impl Corpus {
         for path in schedules_in(session, &directory)? {
             let file = CorpusFile::read(session, &path)?;
             let header = file.header().filter(|header| header.target == plan.target.name);
-            if coverage::is_named_by_content(&path)
-                && header.as_ref().is_some_and(|it| it.expect == Expectation::None)
+            if is_named_by_content(&path) && header.as_ref().is_some_and(|it| it.expect == Expectation::None)
             {
                 // The file belongs to a coverage corpus: the user passed this directory to `--corpus`.
                 continue;

@@ -12,7 +12,6 @@ use misrule_world::text::print_with_spec;
 use misrule_world::{
     Comment, CommentPlace, Expectation, Header, Schedule, ScheduleFile, Settings, Setup, Target, Vocabulary,
 };
-use std::ffi::OsStr;
 use std::fmt::Write;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -90,12 +89,6 @@ pub fn renamed(path: &Path, old: &str, new: &str) -> Option<PathBuf> {
 /// changed its line ends.
 pub(super) fn is_untouched(path: &Path, text: &str) -> bool {
     path.ends_with(name(&text.replace("\r\n", "\n")))
-}
-
-/// Whether a file's name has the form that [`name`] returns.
-pub(crate) fn is_named_by_content(path: &Path) -> bool {
-    let stem = path.file_stem().map_or_default(OsStr::as_encoded_bytes);
-    stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
 }
 
 /// The lenses that a file names; none if it was not written for a coverage corpus.

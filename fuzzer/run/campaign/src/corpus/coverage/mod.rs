@@ -16,7 +16,6 @@ mod measure;
 mod seeds;
 mod writer;
 
-pub(crate) use file::is_named_by_content;
 pub use file::renamed;
 pub(crate) use liveness::Liveness;
 pub use measure::Group;
