@@ -57,6 +57,37 @@ fn says(output: &Output, code: i32, parts: &[&str]) -> String {
     all
 }
 
+#[test]
+#[ignore = "slow"]
+fn no_way_to_check_nothing_passes_with_a_specification() {
+    let folder = Folder::new("spec-idle");
+    let fuzz = |definitions: &str, config: &str, flags: &str| {
+        let module = "---- MODULE Map ----\nEXTENDS Naturals, Misrule\nVARIABLE n\nNext == n' = n + 1";
+        folder.write("Map.tla", format!("{module}\nInit == n = 0\n{definitions}\n====\n"));
+        folder.write(
+            "Map.cfg",
+            format!("NEXT Next\n{}\n", if config.is_empty() { "INIT Init" } else { config }),
+        );
+        folder
+            .run(&format!("fuzz two-phase-commit --spec Map.tla --seed 1 --steps 500 --steps-max 50 {flags}"))
+    };
+    says(&fuzz("Step(s) == Next", "", ""), 0, &[]);
+    for (definitions, config, flags, code, words) in [
+        ("", "", "", 2, "took no action"),
+        ("Step(s) == Skip", "", "", 2, "took no action"),
+        ("Step(s) == UNCHANGED n", "", "", 2, "took no action"),
+        ("Step(s) == IF s.kind = \"krash\" THEN Next ELSE Skip", "", "", 2, "took no action"),
+        ("Step(s) == Deviation(\"all\", n' = n)", "", "", 2, "took no action"),
+        ("Step(s) == n' \\in 0..(100 * (n + 1))", "", "", 2, "--waive spec)"),
+        ("Step(s) == Next\nLive == []<>(n = 0)", "INIT Init\nPROPERTY Live", "", 2, "spec-liveness"),
+        ("Step(s) == Next\nNone == FALSE", "INIT None", "", 65, "no state satisfies"),
+        ("Step(s) == TRUE", "", "", 65, "no value"),
+        ("Step(s) == Next", "", "--conformance off", 64, "would follow no execution"),
+    ] {
+        says(&fuzz(definitions, config, flags), code, &[words]);
+    }
+}
+
 /// Finds the second crash, and returns the path of its schedule.
 fn refusal(folder: &Folder, more: &str) -> String {
     let said = folder.json(&format!("{FUZZ} --spec ./tla/Map.tla --conformance always --json {more}"));

@@ -42,6 +42,7 @@ fn no_way_to_check_nothing_passes_on_a_server() {
     lacks(&store(), "--contract no-crash --faults kill=200", "fault:kill");
     lacks(&store(), "--faults wipe=200", "fault:wipe");
     lacks(&store(), "--faults clock-jump=200", "fault:clock-jump");
+    lacks(&store(), "--faults damage=200", "fault:damage");
     lacks(&store(), "--faults none --until specification", "until:specification");
 }
 
@@ -61,6 +62,13 @@ fn application(api: &str, asked: &str) -> Store {
 fn no_way_to_check_nothing_passes_on_an_application() {
     let sound = application("PYTHON listens.py", "api");
     assert_eq!(unmet(&sound, "--faults none"), ("pass".to_owned(), Vec::new()));
+    lacks(&sound, "--contract no-crash --faults kill=200", "fault:kill");
+    lacks(&sound, "--faults wipe=200", "fault:wipe");
+    lacks(&sound, "--faults none --until specification", "until:specification");
+    let sound = sound.with("never", &json!({ "corrupt": "CORRUPT" }));
+    lacks(&sound, "--faults none", "pattern:never");
+    let sound = sound.with("view", &json!({ "role": "laeds" }));
+    lacks(&sound, "--faults none", "pattern:view.role");
     lacks(&sound.with("tests", &"true"), "--faults none", "tests");
     lacks(&application("sleep infinity", "db"), "--faults none", "app:api");
     lacks(&application("PYTHON listens.py", "db"), "--faults none", "app-connections");

@@ -2,16 +2,16 @@
 
 use super::{SpecFlags, write_json};
 use crate::clock::{Stopwatch, today};
-use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN, UNWRITTEN};
+use crate::exit::{Error, FOUND, INPUT, INTERRUPTED, OK, UNWRITTEN};
 use crate::server_tests::tests_of;
 use crate::session::Session;
 use crate::{interrupt, numbers};
 use clap::Args;
-use misrule_campaign::Limits;
 use misrule_campaign::bugs::{Closing, bugs_of, close_guarded};
 use misrule_campaign::corpus::regress::{
-    Repairing, Replaces, Tested, junit, repair_all, replay_all, schedules_below,
+    Outcome, Repairing, Replaces, Tested, junit, repair_all, replay_all, schedules_below,
 };
+use misrule_campaign::{Account, Limits};
 use misrule_files::bugs::{BugFile, State};
 use misrule_files::listing::misnamed_below;
 use misrule_host::files::Report;
@@ -146,9 +146,21 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
         return Ok(INTERRUPTED);
     }
-    let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
-    let of_closing = if is_gone { OK } else { FOUND };
-    Ok([UNWRITTEN, INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(of_closing))
+    exit_code(session, &tested, is_gone)
+}
+
+/// `is_gone` is false if something remains of a bug that was to be closed.
+fn exit_code(session: &mut Session<'_>, tested: &[Tested], is_gone: bool) -> Result<u8, Error> {
+    let replayed = tested.iter().filter(|it| it.outcome != Outcome::Skipped);
+    let codes: Vec<u8> = replayed.map(|it| it.outcome.word_and_code().1).collect();
+    if codes.is_empty() {
+        session.warn("inconclusive: this build has skipped every schedule")?;
+    }
+    let error = [UNWRITTEN, INPUT].into_iter().find(|error| codes.contains(error));
+    Ok(match error.unwrap_or_else(|| Account::of_replays(&codes).verdict().word_and_code().1) {
+        OK if !is_gone => FOUND,
+        code => code,
+    })
 }
 
 /// The schedules below a directory, and their bugs. Warns of what will not be replayed.

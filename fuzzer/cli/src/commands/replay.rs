@@ -1,12 +1,13 @@
 //! `replay`: executes schedules and says whether they behave as their headers expect.
 
 use super::{SpecFlags, word, write_json};
-use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, OK};
+use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, UNKNOWN};
 use crate::failures::{Explanation, log_lines};
 use crate::schedules::{self, Checked, Loaded};
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
+use misrule_campaign::Account;
 use misrule_campaign::Limits;
 use misrule_campaign::corpus::regress::{Outcome, Test, Tested, replay_all};
 use misrule_engine::Recovered;
@@ -139,7 +140,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 
 /// The exit code for files with these codes. It is 0 only if each file's is.
 fn worst(codes: impl IntoIterator<Item = u8>) -> u8 {
-    codes.into_iter().max_by_key(|code| (*code == FOUND, *code == DIVERGED, *code)).unwrap_or(OK)
+    let codes = Vec::from_iter(codes);
+    match Account::of_replays(&codes).verdict().word_and_code().1 {
+        // The error of a child process says more.
+        UNKNOWN => codes.into_iter().fold(UNKNOWN, u8::max),
+        code => code,
+    }
 }
 
 /// Applies `--set`.

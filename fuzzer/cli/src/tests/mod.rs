@@ -31,6 +31,7 @@ mod names;
 mod new;
 mod nights;
 mod obligations;
+mod obligations_of_logs;
 mod reads;
 mod recovery;
 mod regress;

@@ -12,6 +12,7 @@ mod http;
 mod kind_disk;
 mod labels;
 mod node;
+mod obligations;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64", not(misrule_portable)))]
 mod snapshots;
 mod spec;

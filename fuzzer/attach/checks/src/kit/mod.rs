@@ -30,6 +30,8 @@ pub struct Replication<S: Replicated> {
     pub(crate) reads_predicates: bool,
     pub(crate) parts: Vec<Part<S>>,
     pub(crate) has_model: bool,
+    /// For [`Tally::commits`].
+    commits: u64,
 }
 
 impl<S: Replicated> Replication<S> {
@@ -41,7 +43,7 @@ impl<S: Replicated> Replication<S> {
     pub fn new(setup: &Setup) -> Result<Self, SetupError> {
         let (state, lenses) = setup::read(setup)?;
         let reads_predicates = state.tracker.has_predicates();
-        Ok(Self { state, lenses, reads_predicates, parts: Vec::new(), has_model: false })
+        Ok(Self { state, lenses, reads_predicates, parts: Vec::new(), has_model: false, commits: 0 })
     }
 
     /// Requires progress after faults have stopped, within the limits of this policy.
@@ -132,7 +134,10 @@ impl<S: Replicated> Replication<S> {
         }
         let view = &seen.views[usize::from(node)];
         let entry = |index| seen.system.entry(view, index);
-        let changed = self.state.cluster.update(node, seen.system.replica(view), entry)?;
+        let replica = seen.system.replica(view);
+        let commit = replica.commit;
+        let changed = self.state.cluster.update(node, replica, entry)?;
+        self.commits += u64::from(commit > changed.before.commit);
         if let Some(broken) = self.state.safety.check(&self.state.cluster, &changed) {
             report.violation.get_or_insert(violation(broken));
         }
@@ -290,7 +295,8 @@ impl<S: Replicated> Checker<S> for Replication<S> {
     }
 
     fn tally(&self) -> Tally {
-        self.parts.iter().map(|part| part.tally()).fold(Tally::default(), Tally::joined)
+        let own = Tally { commits: Some(self.commits), ..Tally::default() };
+        self.parts.iter().map(|part| part.tally()).fold(own, Tally::joined)
     }
 
     fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {

@@ -291,6 +291,8 @@ pub(crate) fn replay_saved(
         }
         Ok(())
     })?;
+    // No search follows a failure, and so no verdict reports these.
+    result.warnings = obligations.iter().map(|it| it.lack.clone()).collect();
     Ok(obligations)
 }
 
@@ -310,7 +312,8 @@ impl fmt::Display for CampaignResult {
         for failure in &self.failures {
             writeln!(f, "{}", failure.report)?;
         }
-        for warning in &self.warnings[self.unmet.len()..] {
+        let unmet = if self.verdict == Some(Verdict::Unknown) { &self.unmet[..] } else { &[] };
+        for warning in &self.warnings[unmet.len()..] {
             writeln!(f, "warning    {warning}")?;
         }
         for skipped in &self.skipped {
@@ -320,7 +323,7 @@ impl fmt::Display for CampaignResult {
             writeln!(f, "unreached  {}", clean(&self.unreached.join(", ")))?;
         }
         f.write_str(self.scenario.as_deref().unwrap_or_default())?;
-        for Obligation { name, lack, .. } in &self.unmet {
+        for Obligation { name, lack, .. } in unmet {
             writeln!(f, "verdict    inconclusive: {lack} (to accept that: .waive({name:?}))")?;
         }
         if self.executions == 0 {

@@ -16,6 +16,9 @@ const MOST: Demand = Demand::Percent(50);
 /// With `--conformance sampled`, the model may have been off in each of fewer executions.
 const SAMPLED_EXECUTIONS_MIN: u64 = 20;
 
+/// A sound cluster under heavy faults may go without a leader for a few executions.
+const COMMIT_STEPS_MIN: u64 = 5 * WARM_UP_STEPS;
+
 /// The checkers that can give up, and have.
 pub(super) fn decided(Counted { summary, .. }: Counted<'_>) -> Vec<Obligation> {
     let one = |&(name, undecided): &(&str, u64)| {
@@ -89,6 +92,15 @@ pub(super) fn model(Counted { plan, summary, .. }: Counted<'_>) -> Option<Obliga
         grouped(summary.steps)
     );
     Some(Obligation::new("model", actions, summary.steps, lack).after(WARM_UP_STEPS))
+}
+
+/// Nearly all properties of a replicated log are about committed entries.
+pub(super) fn commits(Counted { summary, .. }: Counted<'_>) -> Option<Obligation> {
+    let lack = format!(
+        "no node committed an entry in {} steps; can a leader be elected, and does `replica` give `commit`?",
+        grouped(summary.steps)
+    );
+    Some(Obligation::new("commits", summary.tally.commits?, summary.steps, lack).after(COMMIT_STEPS_MIN))
 }
 
 /// Liveness phases without a verdict, in a campaign that does not depend on them.

@@ -98,6 +98,7 @@ impl Evidence<'_> {
             all.extend(workload::messages(counted));
             all.extend(checkers::liveness(counted, inconclusive_phases));
             all.extend(checkers::model(counted));
+            all.extend(checkers::commits(counted));
             all.extend(checkers::temporal_properties(counted));
             all.extend(faults::named(counted));
             all.extend(options::obligations(counted));

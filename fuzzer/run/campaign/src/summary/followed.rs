@@ -41,9 +41,9 @@ impl Followed {
         self.counts.out_of_bounds.iter().copied().filter(|(_, count)| *count > 0)
     }
 
-    /// Whether the specification took no action and no deviation. It has then checked nothing.
+    /// Whether the specification took no action. A deviation is taken as given, so it checks nothing.
     pub(crate) fn was_idle(&self) -> bool {
-        let mut counts = self.counts.actions.iter().chain(&self.counts.deviations).peekable();
+        let mut counts = self.counts.actions.iter().peekable();
         let is_idle =
             self.counts.steps == 0 || counts.peek().is_some() && counts.all(|(_, count)| *count == 0);
         is_idle && self.counts.refused == 0

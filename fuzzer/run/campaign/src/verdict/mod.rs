@@ -54,6 +54,19 @@ pub struct Account {
 }
 
 impl Account {
+    /// That of a command that has replayed schedules, with the exit code for each. It must have decided them
+    /// all, and at least one.
+    pub fn of_replays(codes: &[u8]) -> Self {
+        let passed = codes.iter().map(|code| u64::from(*code == exit::OK)).sum();
+        let decided = Obligation::new("guards", passed, codes.len().max(1) as u64, "a replay has no verdict");
+        Self {
+            has_failed: codes.contains(&exit::FOUND),
+            has_changed: codes.contains(&exit::DIVERGED),
+            obligations: vec![decided.needs(Demand::ALWAYS)],
+            ..Self::default()
+        }
+    }
+
     /// The verdict.
     pub fn verdict(&self) -> Verdict {
         if self.is_interrupted {
@@ -100,6 +113,20 @@ mod tests {
 
     fn read(count: u64, of: u64) -> Obligation {
         Obligation::new("request:read", count, of, "no read succeeded")
+    }
+
+    #[test]
+    fn replays_pass_only_if_each_does_and_there_is_one() {
+        use misrule_host::exit::{DIVERGED, FOUND, OK, UNKNOWN};
+        for (codes, verdict) in [
+            (&[OK, OK][..], Pass),
+            (&[], Unknown),
+            (&[OK, UNKNOWN], Unknown),
+            (&[UNKNOWN, DIVERGED], Changed),
+            (&[DIVERGED, FOUND, OK], Fail),
+        ] {
+            assert_eq!(Account::of_replays(codes).verdict(), verdict, "{codes:?}");
+        }
     }
 
     fn account(obligation: Obligation) -> Account {

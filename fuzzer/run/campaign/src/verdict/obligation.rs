@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 /// The words with which the name of an obligation can begin. A colon and a subject may follow.
 const KINDS: &str = "app app-connections assertions availability base batches beyond-known checker \
-    confirmation counterexample errors excuse executions fatal-execution fault goal guards \
+    commits confirmation counterexample errors excuse executions fatal-execution fault goal guards \
     input last-step liveness messages model overlap pattern request requests results \
     serving skips spec spec-liveness steady steps tasks tests until vary";
 

@@ -90,7 +90,8 @@ impl Pages {
         let is_kept = !settings.is_empty() && self.folder.join("state").exists();
         let can_resume = is_kept && !status.exhausted && !status.is_running(age);
         let is_unknown = manifest["verdict"] == Verdict::Unknown.word_and_code().0;
-        notices.extend(obligations(&manifest, Standing::Unmet).map(|it| format!("Inconclusive: {}.", it.2)));
+        let label = if is_unknown { "Inconclusive" } else { "Not checked" };
+        notices.extend(obligations(&manifest, Standing::Unmet).map(|it| format!("{label}: {}.", it.2)));
         let met = obligations(&manifest, Standing::Met).chain(obligations(&manifest, Standing::Weak));
         let counts: Vec<_> = met.chain(obligations(&manifest, Standing::Waived)).collect();
         let checked = (!counts.is_empty()).then(|| Exercised { what: "What was checked".to_owned(), counts });

@@ -54,6 +54,9 @@ pub struct Tally {
     #[doc(hidden)]
     #[serde(deserialize_with = "names::counts")]
     pub served: Vec<(&'static str, u64)>,
+    /// The steps in which a node has committed more entries, if the target is a replicated log.
+    #[doc(hidden)]
+    pub commits: Option<u64>,
     /// The requests and messages of processes.
     #[doc(hidden)]
     pub traffic: Traffic,
@@ -94,6 +97,7 @@ impl Tally {
 
     /// Adds the counts that have types of their own.
     fn add_parts(&mut self, other: &Self) {
+        self.commits = self.commits.into_iter().chain(other.commits).reduce(u64::saturating_add);
         self.repeats.steps += other.repeats.steps;
         self.repeats.same += other.repeats.same;
         other.spec.iter().for_each(|counts| self.add_spec(counts));
@@ -116,6 +120,7 @@ impl Tally {
         self.events = self.events.since(earlier.events);
         self.steps_followed = self.steps_followed.saturating_sub(earlier.steps_followed);
         self.steps_walked = self.steps_walked.saturating_sub(earlier.steps_walked);
+        self.commits = self.commits.map(|count| count.saturating_sub(earlier.commits.unwrap_or(0)));
         self.repeats.steps = self.repeats.steps.saturating_sub(earlier.repeats.steps);
         self.repeats.same = self.repeats.same.saturating_sub(earlier.repeats.same);
         if let (Some(now), Some(before)) = (&mut self.spec, &earlier.spec) {
