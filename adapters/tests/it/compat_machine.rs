@@ -25,6 +25,9 @@ impl Project {
     fn regress(&self, flags: &str) -> BTreeMap<String, String> {
         let mut command = Command::new(&self.program);
         command.args(["regress", "--json"]).args(flags.split_whitespace()).current_dir(&self.directory);
+        // Nodes inherit these, and their lengths decide the course of a server in Go. Cargo puts the path of
+        // the checkout into them.
+        command.env("PATH", "/usr/local/bin:/usr/bin:/bin").env_remove("LD_LIBRARY_PATH");
         let told = json(&command.output().unwrap());
         let results = told["results"].as_array().unwrap_or_else(|| panic!("{told}")).iter();
         results.map(|it| ["file", "outcome"].map(|key| it[key].as_str().unwrap().to_owned()).into()).collect()
@@ -123,6 +126,12 @@ fn the_servers_of_7a93cb2_keep_their_verdicts() {
 #[ignore = "needs redis-server"]
 fn the_server_of_aff9d82_keeps_its_verdicts_and_runs_a_campaign() {
     let (folder, project) = unpacked("aff9d82/server.txt", "misrule");
+    // The project syncs less often than this guard's server, so the guard says nothing about it.
+    let guard = "corpus/server/synced-write.schedule";
+    assert_eq!(project.regress(&format!("--neighbors 0 {guard}"))[guard], "unknown");
+    let tied =
+        fs::read_to_string(folder.path().join(guard)).unwrap() + "# misrule.toml: [store] except files\n";
+    fs::write(folder.path().join(guard), tied).unwrap();
     assert_eq!(project.upgrade(), (1, vec!["lost-write".into()], vec![]));
     let campaign = folder.run("fuzz store --faults none --seed 1 --executions 2");
     assert!(text(&campaign.stdout).contains("verdict=pass"), "{campaign:?}");

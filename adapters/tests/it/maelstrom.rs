@@ -37,6 +37,27 @@ fn fails(program: &str, arguments: &str) -> (String, String) {
 
 #[test]
 #[ignore = "slow"]
+fn an_open_bug_excuses_only_its_own_exception() {
+    let folder = Folder::new("exceptions");
+    let gate = |exception: &str| {
+        let program = format!(
+            "import json\nm = json.loads(input())\n\
+             ok = dict(type='init_ok', in_reply_to=m['body']['msg_id'])\n\
+             print(json.dumps(dict(src=m['dest'], dest=m['src'], body=ok)), flush=True)\n\
+             error = {exception}(input())\nraise error\n"
+        );
+        std::fs::write(folder.path().join("node.py"), program).unwrap();
+        let mut command = folder.command("fuzz echo --seed 1 --executions 2 --allow-known --json");
+        json(&command.args(["--set", "node=python3 -S node.py"]).output().unwrap())["failures"][0].clone()
+    };
+    let kept = folder.run(&format!("keep {} --name old", gate("KeyError")["id"].as_str().unwrap()));
+    assert!(text(&kept.stdout).contains("KeyError in <module> at raise error"), "{kept:?}");
+    assert_eq!(gate("KeyError")["known"], true);
+    assert_eq!(gate("ZeroDivisionError")["known"], false);
+}
+
+#[test]
+#[ignore = "slow"]
 fn gossip_every_five_seconds_is_in_time() {
     passes("gossip-every-5-seconds.py", "g-counter");
 }
@@ -172,6 +193,7 @@ fn no_way_to_check_nothing_passes() {
         ("", "--faults crash=80", Some("fault:crash")),
         ("", "--faults drop=900", Some("fault:drop")),
         ("", "--faults kill=200", Some("fault:kill")),
+        ("", "--faults pause=200", Some("fault:pause")),
         ("", "--until specification", Some("until:specification")),
         ("", "--liveness never --until recovers-after-heal", Some("until:recovers-after-heal")),
     ] {

@@ -2,11 +2,11 @@
 
 use crate::exit::Error;
 use crate::session::Session;
-use misrule_campaign::corpus::regress::{Replaces, ServerTest, Test};
+use misrule_campaign::corpus::regress::{Known, Replaces, ServerTest, Test};
 use misrule_files::commands;
 use misrule_files::described::Described;
 use misrule_files::listing::schedules_in;
-use misrule_files::schedules::header_of;
+use misrule_files::schedules::{header_of, stored_of};
 use misrule_host::files::read_text;
 use misrule_host::project;
 use misrule_world::Expectation;
@@ -17,9 +17,11 @@ use std::path::{Path, PathBuf};
 struct Entry {
     project: Option<PathBuf>,
     described: Result<Option<Described>, String>,
+    has_servers: bool,
     /// The commands that it will run with.
     commands: Vec<String>,
     expect: Expectation,
+    has_outdated_fingerprint: bool,
 }
 
 impl Entry {
@@ -32,14 +34,22 @@ impl Entry {
         let target = session.target(&header.target).ok();
         let Some(target) = target.filter(|it| it.is_of_servers()) else { return Ok(None) };
         let project = project::of(session, path);
-        let described = match &project {
-            Some(project) => Described::find(&text, target, &project::named_targets(session, project)?),
-            None => Ok(None),
-        };
+        let campaigns = project.as_ref().map(|it| project::named_targets(session, it)).transpose()?;
+        let described = campaigns.as_ref().map_or(Ok(None), |all| Described::find(&text, target, all));
+        let has_servers = campaigns.iter().flatten().any(|campaign| campaign.target == target.name);
         let settings =
             if let Ok(Some(described)) = &described { &described.settings } else { &header.settings };
         let commands = commands::of(target, settings).into_iter().map(str::to_owned).collect();
-        Ok(Some(Self { project, described, commands, expect: header.expect }))
+        let has_outdated_fingerprint =
+            stored_of("", text.as_bytes(), target).is_ok_and(|stored| stored.has_outdated_fingerprint);
+        Ok(Some(Self {
+            project,
+            described,
+            has_servers,
+            commands,
+            expect: header.expect,
+            has_outdated_fingerprint,
+        }))
     }
 }
 
@@ -53,7 +63,8 @@ pub(crate) fn tests_of(
     let mut directories: BTreeMap<&Path, Vec<Entry>> = BTreeMap::new();
     let mut tests = Vec::new();
     for file in files {
-        let Some(Entry { project, described, commands, .. }) = Entry::read(session, file)? else {
+        let Some(Entry { project, described, has_servers, commands, .. }) = Entry::read(session, file)?
+        else {
             tests.push(Test { file: file.clone(), server: None });
             continue;
         };
@@ -62,12 +73,15 @@ pub(crate) fn tests_of(
             let all = schedules_in(session, &Path::new(".").join(directory)).unwrap_or_default();
             all.iter().filter_map(|path| Entry::read(session, path).ok()?).collect()
         });
-        let known = beside.iter().filter_map(|other| match &other.expect {
-            Expectation::Fail { fingerprint, .. } if other.commands == commands => Some(fingerprint.clone()),
-            _ => None,
-        });
+        let mut known = Known::default();
+        for other in beside.iter().filter(|other| other.commands == commands) {
+            if let Expectation::Fail { property, fingerprint } = &other.expect {
+                known.fingerprints.push(fingerprint.clone());
+                known.properties.extend(other.has_outdated_fingerprint.then(|| property.clone()));
+            }
+        }
         let project = project.map(Into::into);
-        let server = ServerTest { project, described, known: known.collect(), neighbors, replaces };
+        let server = ServerTest { project, described, has_servers, known, neighbors, replaces };
         tests.push(Test { file: file.clone(), server: Some(server) });
     }
     Ok(tests)

@@ -95,7 +95,7 @@ fn a_guard_tests_the_described_server_and_reads_its_data_back() {
     for (schedule, outcome, says) in [
         (kept.replace("[s]", "[s] except flags"), "passes-as-recorded", "own `flags`"),
         (kept.replace("[s]", "[renamed]"), "unreadable", "no server [renamed]"),
-        (unnamed.replace("s.py s", "s.py third"), "passes-as-recorded", "NOT a server of misrule.toml"),
+        (unnamed.replace("s.py s", "s.py third"), "unknown", "NOT a server of misrule.toml"),
         (unnamed, "fails-otherwise", "[s] of"),
     ] {
         project.write(GUARD, &schedule);
@@ -416,6 +416,7 @@ fn a_fixed_bug_is_closed_although_its_schedule_has_drifted() {
     project.regress("--neighbors 1 --fixed a", "updated");
     assert!(project.read("corpus/server/a.bug.toml").contains("fixed"));
     project.regress("--neighbors 0", "passes-as-recorded");
+    assert!(project.read(GUARD).contains("# before-fix crash 1"), "{}", project.read(GUARD));
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod antithesis;
 mod applications;
 mod debugging;
 mod differential;
+mod evidence;
 mod examples;
 mod exports;
 mod failpoints;

@@ -86,9 +86,20 @@ fn data_that_a_timer_brings_back_is_not_lost() {
     let unread = "request 1 add 1 client=1; timer 1 replies; kill 1; recover 1";
     counter(RESTORES_LATE).expect(unread, 0, &["all clocks skip"]);
     counter("pass").expect(unread, 1, &["lacks the sum 1"]);
-    counter("pass").expect(steps, 1, &["writes-survive", "also skipped 80 minutes"]);
+    counter("pass").expect(steps, 1, &["writes-survive", "also skipped 36 hours"]);
     // The skip may have caused this exit, so the first verdict stands.
     counter("time.sleep(600); os._exit(1)").expect(steps, 1, &["FAILED  writes-survive"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stored_time_and_a_timer_of_days_get_their_turn() {
+    let steps = "request 1 add 3 client=1; timer 1 replies; request 1 read client=1; timer 1 replies; \
+                 kill 1; recover 1";
+    let polls = "end = time.time() + 20 * 3600\n    while time.time() < end: time.sleep(5)\n    ";
+    for waits in [polls, "time.sleep(6 * 86400); "] {
+        counter(&format!("{waits}os.rename('late', 'sum')")).expect(steps, 0, &["all clocks skip"]);
+    }
 }
 
 #[test]

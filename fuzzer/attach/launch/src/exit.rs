@@ -1,5 +1,6 @@
 //! Explains why a node has failed, from its exit status and its log.
 
+use crate::cause::{Cause, is_indented};
 use crate::lines::json_of;
 use misrule_world::goals::Line;
 use std::os::unix::process::ExitStatusExt;
@@ -9,8 +10,6 @@ use std::process::ExitStatus;
 /// end.
 const END_LINES: usize = 15;
 const LINE_CHARS: usize = 300;
-/// Words that mark the line with the reason, the most reliable first.
-const REASONS: [&str; 5] = ["panic", "fatal", "exception", "error", "assert"];
 
 /// How a process has ended, in words that follow its name.
 pub fn describe_exit(status: ExitStatus) -> String {
@@ -32,55 +31,94 @@ pub fn is_notice_of_java(line: &str) -> bool {
     line.starts_with("Picked up JAVA_TOOL_OPTIONS: -XX:-UsePerfData ")
 }
 
-/// The text to append to the description of a failure: the log line with the reason, and then the lines
-/// around it.
-pub fn excerpt(log: &str) -> String {
+/// The lines of a log that are the program's own.
+fn own_lines(log: &str) -> Vec<&str> {
     let is_ours = |line: &str| {
         Line::parse(line).is_some() || json_of(line.as_bytes()).is_some() || is_notice_of_java(line)
     };
     let lines = log.lines().map(str::trim_end).filter(|line| !line.is_empty() && !is_ours(line.trim()));
-    let mut lines: Vec<String> = lines.map(|line| line.chars().take(LINE_CHARS).collect()).collect();
-    let Some(last) = lines.len().checked_sub(1) else { return String::new() };
-    let at = reason(&lines).unwrap_or(last);
-    let headline = match lines[at].trim() {
-        line if at == last => format!("; the last line of its log: {line}"),
-        // Rust names the place, and gives the message on the next line.
-        line if line.ends_with(':') => format!("; its log says: {line} {}", lines[at + 1].trim()),
-        line => format!("; its log says: {line}"),
+    lines.map(|line| line.char_indices().nth(LINE_CHARS).map_or(line, |(end, _)| &line[..end])).collect()
+}
+
+/// The log that explains the end of a program: its `recent` part, or also the `earlier` one if the two have
+/// cut a line or a stack in two.
+pub fn explaining(earlier: &str, recent: &str) -> String {
+    let is_explained = Cause::of(&own_lines(recent)).is_some_and(|cause| cause.is_certain);
+    let has_stack = earlier.lines().rev().take(2).chain(recent.lines()).any(is_indented);
+    let open_line = earlier.rsplit('\n').next().unwrap_or_default();
+    [if recent.is_empty() || has_stack && !is_explained { earlier } else { open_line }, recent].concat()
+}
+
+/// What tells this end of a program from others, and is the same each time. The `log` `is_recent` if its
+/// last line came just before the end. `stack` has the frames of a thread that got a signal, as the tracer
+/// prints them.
+pub fn signature(status: Option<ExitStatus>, log: &str, is_recent: bool, stack: &[String]) -> String {
+    let signal = status.and_then(|status| status.signal());
+    // A signal comes without warning, and a program may shut down for a while after an exception.
+    let explains = |cause: &Cause| match signal {
+        Some(_) => cause.is_certain && is_recent,
+        None => cause.is_certain || is_recent,
     };
-    if last == 0 {
-        return headline;
+    let cause = Cause::of(&own_lines(log)).filter(explains);
+    let unexplained = || match (signal, status.and_then(|status| status.code())) {
+        (Some(signal), _) => {
+            let mut own = stack.iter().filter(|frame| !frame.contains("(libc.") && !frame.contains("(libc-"));
+            let function = own.find_map(|frame| Some(frame.split_once(' ')?.1.rsplit_once(" (")?.0));
+            let place = function.filter(|name| *name != "??").map_or_default(|name| format!(" in {name}"));
+            format!("signal {signal}{place}")
+        }
+        (None, code) => format!("exit code {}", code.unwrap_or_default()),
+    };
+    cause.map(|it| it.signature).filter(|it| !it.is_empty()).unwrap_or_else(unexplained)
+}
+
+/// The text to append to the description of a failure: the log line with the reason, and then the lines
+/// around it.
+pub fn excerpt(log: &str) -> String {
+    let mut lines = own_lines(log);
+    let Some(Cause { at, text, .. }) = Cause::of(&lines) else { return String::new() };
+    let source = if at + 1 == lines.len() { "the last line of its log" } else { "its log says" };
+    if lines.len() == 1 {
+        return format!("; {source}: {text}");
     }
     if lines.len() > 2 * END_LINES {
         lines.drain(..at.saturating_sub(3).min(lines.len() - 2 * END_LINES));
     }
-    if lines.len() > 2 * END_LINES {
-        let middle = END_LINES..lines.len() - END_LINES;
-        lines.splice(middle.clone(), [format!("({} more lines)", middle.len())]);
+    let omitted = lines.len().saturating_sub(2 * END_LINES);
+    let gap = format!("({omitted} more lines)");
+    if omitted > 0 {
+        lines.splice(END_LINES..END_LINES + omitted, [&*gap]);
     }
-    format!("{headline}\n{}", lines.join("\n"))
-}
-
-/// The position of the line that gives the reason, unless that is the last one.
-fn reason(lines: &[String]) -> Option<usize> {
-    // Python prints the reason last.
-    if lines.iter().any(|line| line.starts_with("Traceback (most recent call last)")) {
-        return None;
-    }
-    // Lines of a stack are indented, and a logged message may have such a word in its JSON.
-    let says = |line: &String, word| {
-        !line.starts_with([' ', '\t'])
-            && line.split('{').next().unwrap_or_default().to_lowercase().contains(word)
-    };
-    // Go indents only the file, below the function.
-    let is_frame =
-        |at: usize| lines.get(at + 1).is_some_and(|next| next.starts_with('\t') && next.contains(".go:"));
-    REASONS.into_iter().find_map(|word| (0..lines.len()).find(|at| says(&lines[*at], word) && !is_frame(*at)))
+    format!("; {source}: {text}\n{}", lines.join("\n"))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::excerpt;
+    use super::{ExitStatus, ExitStatusExt, excerpt, explaining, signature};
+
+    #[test]
+    fn an_exit_has_one_signature_wherever_a_step_cuts_its_log() {
+        let go = "up\npanic: gone\n\ngoroutine 2 [running]:\nmain.get(0x0)\n\tm.go:24\n";
+        let python = "up\nTraceback (most recent call last):\n  File \"n.py\", line 1, in get\n    \
+             f()\nKeyError: 7\n";
+        for (log, expected) in [(go, "panic gone in main.get"), (python, "KeyError in get at f()")] {
+            for cut in 0..=log.len() {
+                let log = explaining(&log[..cut], &log[cut..]);
+                assert_eq!(signature(None, &log, true, &[]), expected, "{cut}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_signal_is_known_by_its_function_unless_the_log_has_an_assertion() {
+        let stack = ["#0 abort (libc.so.6+0x1)", "#1 take_slot (db+0x2)"].map(str::to_owned);
+        let of = |raw, log| signature(Some(ExitStatus::from_raw(raw)), log, true, &stack);
+        assert_eq!(of(11, "error: peer is slow"), "signal 11 in take_slot");
+        assert_eq!(of(6, "Assertion `is_free' failed."), "Assertion is_free failed");
+        assert_eq!(of(3 << 8, "no more slots"), "no more slots");
+        assert_eq!(of(3 << 8, ""), "exit code 3");
+        assert_eq!(signature(Some(ExitStatus::from_raw(3 << 8)), "n2 is up", false, &[]), "exit code 3");
+    }
 
     #[test]
     fn the_reason_is_found_before_and_after_the_stack() {

@@ -1,6 +1,7 @@
 //! Parses the command that starts a node, decides what it gets of the user's variables and home directory,
 //! and reads the node's log. Maelstrom programs and servers share this code.
 
+mod cause;
 mod exit;
 mod guard;
 mod home;
@@ -9,7 +10,8 @@ mod program;
 mod sources;
 mod variables;
 
-pub use exit::{describe_exit, excerpt, is_notice_of_java, lacks_a_program};
+pub use cause::Cause;
+pub use exit::{describe_exit, excerpt, explaining, is_notice_of_java, lacks_a_program, signature};
 pub use guard::{Guard, unwritable};
 pub use home::Home;
 pub use lines::{LINE_MAX, Lines, json_of};

@@ -2,7 +2,7 @@
 
 use crate::execution::{AVAILABLE, Execution};
 use crate::node::{Nodes, View};
-use crate::process::NodeError;
+use crate::process::{NodeError, STARTS};
 use crate::recovery::RecoveryDriver;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
@@ -116,12 +116,10 @@ impl WorkloadChecker {
             return None;
         }
         let error = |(view, node): (&View, NodeId)| {
-            let NodeError::Violated { property, text } = view.error.as_ref()? else { return None };
-            Some(Violation::new(
-                "node",
-                *property,
-                format!("{} {text}", seen.system.directory.names.name(node)),
-            ))
+            let NodeError::Violated { property, text, detail } = view.error.as_ref()? else { return None };
+            let text = format!("{} {text}", seen.system.directory.names.name(node));
+            let checker = if *property == STARTS { "boot" } else { "node" };
+            Some(Violation { detail: detail.clone(), ..Violation::new(checker, *property, text) })
         };
         broken.or_else(|| seen.views.iter().zip(0..).find_map(error)).or_else(|| self.unanswered(seen))
     }

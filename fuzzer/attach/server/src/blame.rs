@@ -115,7 +115,7 @@ impl Blame {
     pub(crate) fn judge_recovery(&self, direction: Direction) -> Direction {
         match direction {
             Direction::Failed(violation) => Direction::Failed(self.judge(violation)),
-            Direction::Stalled(_) => {
+            Direction::Stalled(_) | Direction::StalledBy { .. } => {
                 self.doubt("the cluster did not recover").map_or(direction, Direction::Failed)
             }
             _ => direction,

@@ -1,7 +1,9 @@
 //! Checks the steps of servers.
 
 use crate::config::{Action, Config};
+use crate::evidence::Evidence;
 use crate::execution::Execution;
+use crate::exits::RUNS;
 use crate::half_open;
 use crate::history::{Entry, EntryType};
 use crate::lenses::Lens;
@@ -103,8 +105,12 @@ impl ServerChecker {
         if !execution.skipped.is_zero() {
             execution.violation = report.violation.take();
         }
-        if report.violation.is_some() {
+        if let Some(violation) = &mut report.violation {
             self.driver.borrow().count_end(&mut execution);
+            // An exit has its own log.
+            if violation.property != RUNS.0 {
+                Evidence::of(&self.config, &execution).quote_in(violation);
+            }
         }
         drop(execution);
         report.violation = report.violation.take().map(|it| self.excuse_violation(it));
@@ -193,9 +199,7 @@ impl Recovers<Servers> for ServerChecker {
         let record = self.execution.borrow_mut().record(node).clone();
         let what = if self.driver.borrow().is_writing() { "write" } else { "request" };
         let wait = match record.error {
-            _ if record.exits_after_faults > 0 => {
-                format!("its server to stay up (it {:.400})", record.last_exit)
-            }
+            _ if record.exits_after_faults > 0 => "its server to stay up".to_owned(),
             _ if self.config.node(node).has_suite() => "its tests to pass".to_owned(),
             _ if self.config.node(node).client.is_none() => "nothing: it has no client".to_owned(),
             Some(error) => format!("a {what} that succeeds (its last got: {error:.200})"),

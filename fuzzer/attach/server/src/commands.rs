@@ -5,6 +5,7 @@ use crate::config::STOP_FAULTS;
 use crate::node::{NodeStep, Role};
 use crate::patterns::report_operator;
 use crate::running::Ends;
+use crate::suite;
 use misrule_launch::{WithoutSecrets, lacks_a_program};
 use misrule_models::{Key, stable_hash};
 use misrule_world::Violation;
@@ -89,8 +90,15 @@ impl NodeStep<'_> {
         *self.program(free) = Some(running);
     }
 
-    /// `how` describes the exit, with the end of the command's output.
-    pub(crate) fn template_command_ended(&mut self, slot: usize, status: ExitStatus, how: &str) {
+    /// `how` describes the exit, with the end of the command's output. `detail` tells the failures of a
+    /// test suite apart.
+    pub(crate) fn template_command_ended(
+        &mut self,
+        slot: usize,
+        status: ExitStatus,
+        how: &str,
+        detail: String,
+    ) {
         self.count_accepted();
         let me = self.node.me;
         let execution = &mut *self.execution;
@@ -118,7 +126,8 @@ impl NodeStep<'_> {
                 self.suite_ended(operation, None, is_after_faults);
             }
         } else if prefix == Prefix::Suite && !cannot_start {
-            self.suite_ended(operation, Some(text), is_after_faults);
+            let failure = Violation { detail, ..suite::violation(text) };
+            self.suite_ended(operation, Some(failure), is_after_faults);
         } else if !execution.is_ready() || cannot_start {
             execution.abort(text);
         } else if execution.has_failed_disk() || self.cx.disk().has_met_fault() {

@@ -4,13 +4,13 @@
 use crate::antithesis::Prefix;
 use crate::config::{Config, Kind, OwnChecker};
 use crate::doubt::Doubt;
+use crate::evidence::Evidence;
 use crate::execution::Execution;
-use crate::exits::STAYS_UP;
 use crate::overtime::Missing;
 use crate::own_checker::{self, Verdict};
-use crate::suite;
-use misrule_engine::haste::may_hurry;
-use misrule_world::{Choice, Cluster, Direction, Enabled, NO_CLIENT, NodeId, bits, unsupported};
+use crate::suite::{self, Steadiness};
+use misrule_engine::haste::{is_expected, may_hurry};
+use misrule_world::{Choice, Cluster, Direction, Enabled, NO_CLIENT, NodeId, Violation, bits, unsupported};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -54,6 +54,7 @@ pub(crate) struct Ending {
     resumes: bool,
     /// For how long the final requests may fail.
     requests_for: Option<Duration>,
+    steadiness: Steadiness,
 }
 
 /// Lets the checker read the history so far. A failure, or an error of the checker, ends the phase.
@@ -87,11 +88,14 @@ pub(crate) fn check_history(
     Ok(verdict)
 }
 
-/// Whether a check that has failed for this long gets another try.
-fn is_patient(passed: Duration, config: &Config, execution: &Execution) -> bool {
+/// Whether a check that has failed like this, and for this long, gets another try. It may still turn into the
+/// failure that is minimized.
+fn is_patient(failure: &Violation, passed: Duration, config: &Config, execution: &Execution) -> bool {
     // With an excuse, the end of the wait would be no failure.
     let is_excused = execution.has_failed_disk() || execution.excuses.has_been_operated;
-    passed < config.outage_max() && (passed < HURRIED || is_excused || !may_hurry())
+    let is_wanted =
+        || is_expected(&Evidence::of(config, execution).explain(Direction::Failed(failure.clone())));
+    passed < config.outage_max() && (passed < HURRIED || is_excused || !(is_wanted() && may_hurry()))
 }
 
 impl Ending {
@@ -104,6 +108,7 @@ impl Ending {
             overdue: None,
             resumes: false,
             requests_for: None,
+            steadiness: Steadiness::default(),
         }
     }
 
@@ -132,11 +137,8 @@ impl Ending {
         let is_unsteady = |node| {
             let record = &execution.records[usize::from(node)];
             let own = config.node(node);
-            // One that gave up after a while must last longer than that.
-            let needed =
-                STAYS_UP + Some(record.last_life).filter(|it| *it < config.patience).unwrap_or_default();
             (own.has_server() && own.kind == Some(Kind::App) || record.exits > 0)
-                && (record.has_exited || execution.now < record.started + needed)
+                && record.is_unsteady(execution.now, config.patience)
         };
         let is_excused = execution.has_failed_disk() || execution.excuses.has_been_operated;
         execution.are_all(self.core) && !is_excused && bits(self.core).any(is_unsteady)
@@ -191,20 +193,29 @@ impl Ending {
     fn conclude_tests(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let now = execution.now;
         let passed = now.saturating_sub(self.begun);
-        let hangs = (!execution.commands.is_idle()).then(|| "the tests do not end".to_owned());
-        match hangs.or_else(|| execution.suite.failure.clone()) {
-            None => {}
+        let hangs =
+            (!execution.commands.is_idle()).then(|| suite::violation("the tests do not end".to_owned()));
+        let failure = hangs.or_else(|| execution.suite.failure.clone());
+        self.steadiness.count(failure.is_none());
+        match failure {
+            None if self.steadiness.is_shown() || execution.is_calm() => {}
+            None => {
+                self.stage = Stage::BeforeTests(now);
+                return None;
+            }
             // The pauses double, since each run is costly.
-            Some(_) if is_patient(passed, config, execution) => {
+            Some(failure) if is_patient(&failure, passed, config, execution) => {
                 self.stage = Stage::BeforeTests(now + passed.max(Duration::from_secs(1)));
                 return None;
             }
             Some(_) if execution.has_failed_disk() || execution.excuses.has_been_operated => {
                 execution.give_up(Doubt::Tests);
             }
-            Some(failure) => {
-                let text = format!("{} s after the faults have stopped, {failure}", passed.as_secs());
-                return Some(self.blame(Missing::Progress, Direction::Failed(suite::violation(text))));
+            Some(mut failure) => {
+                let runs = self.steadiness.in_words();
+                let when = format!("{} s after the faults have stopped, {runs}", passed.as_secs());
+                failure.message.insert_str(0, &when);
+                return Some(self.blame(Missing::Progress, Direction::Failed(failure)));
             }
         }
         self.stage = Stage::Pausing(now);
@@ -312,7 +323,7 @@ impl Ending {
             Ok(_) if execution.excuses.doubt.is_some() => Some(Direction::Inconclusive),
             Ok(_) if !has_replies => Some(execution.give_up(Doubt::FinalRequests)),
             Ok(Verdict::Pass) => Some(Direction::Progressed),
-            Ok(Verdict::Pending(_)) if is_patient(passed, config, execution) => None,
+            Ok(Verdict::Pending(it)) if is_patient(&it.violation(), passed, config, execution) => None,
             Ok(Verdict::Pending(complaint)) if is_whole && !execution.has_failed_disk() => {
                 let mut violation = complaint.violation();
                 let missing = if config.has_only_replicas() { Missing::Agreement } else { Missing::Data };

@@ -1,10 +1,10 @@
 //! Judges the exit of a program, and restarts a server as a service manager would.
 
 use crate::config::Kind;
-use crate::execution::TICK;
+use crate::evidence::{name, of_role};
+use crate::execution::{STAYS_UP, TICK};
 use crate::hints;
 use crate::node::{NodeStep, Role};
-use crate::patterns::words;
 use crate::running::Running;
 use misrule_launch::{describe_exit, excerpt};
 use misrule_world::Violation;
@@ -21,8 +21,6 @@ const RESTART_DOUBLINGS: u32 = 4;
 /// A dependency that is stopped stays down this long. A start takes no simulated time, so its clients would
 /// otherwise never be refused.
 const DOWNTIME: Duration = Duration::from_secs(5);
-/// A server that has run for this long has started successfully.
-pub(crate) const STAYS_UP: Duration = Duration::from_secs(5);
 /// A server that has exited this often over bad data is not restarted, since each start costs CPU time.
 const REFUSALS_MAX: u32 = 3;
 
@@ -38,6 +36,12 @@ impl NodeStep<'_> {
         let (tail, log) = self.program(role).as_ref().map_or_default(|it| (it.tail(), it.last_lines()));
         let stack = self.program(role).as_ref().map_or_default(Running::stack);
         let reason = self.program(role).as_ref().map_or_default(Running::reason);
+        let now = self.execution.now;
+        let signature = self.program(role).as_ref().map_or_default(|it| match role {
+            Role::Server => it.signature(status, now),
+            Role::Template(_) if !status.success() => it.signature_of_tests(status),
+            _ => String::new(),
+        });
         if let Role::Template(slot) = role {
             self.keep_helpers(slot);
         }
@@ -45,7 +49,7 @@ impl NodeStep<'_> {
         let how = format!("{}{log}", describe_exit(status));
         match role {
             Role::Command => self.command_ended(status.success(), &how),
-            Role::Template(slot) => self.template_command_ended(slot, status, &how),
+            Role::Template(slot) => self.template_command_ended(slot, status, &how, signature),
             Role::Helper(_) => {}
             Role::Client => self.execution.abort(format!("the client on n{} {how}", me + 1)),
             // A server that was told to end may do so with any status, but it may not crash.
@@ -65,6 +69,7 @@ impl NodeStep<'_> {
                 let exit = describe_exit(status) + &reason;
                 self.count_exit(&exit);
                 self.execution.record(me).last_exit = exit;
+                self.execution.record(me).exit_signature = signature;
                 self.restart_after_exit(may_exit, &how);
             }
             Role::Server if !self.execution.is_ready() => {
@@ -72,10 +77,10 @@ impl NodeStep<'_> {
             }
             Role::Server => {
                 let how = format!("{}{}", describe_exit(status), excerpt(&tail));
-                let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}{stack}", me + 1));
-                let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
-                violation.detail = words(reason).join(" ");
-                self.execution.violation = Some(violation);
+                let violation =
+                    Violation::new("node", RUNS.0, format!("{} {how}{stack}", name(self.config, me)));
+                let detail = of_role(self.config, me, &signature);
+                self.execution.violation = Some(Violation { detail, ..violation });
             }
         }
     }

@@ -21,6 +21,7 @@ mod data_loss;
 mod doubt;
 mod ending;
 mod events;
+mod evidence;
 mod execution;
 mod exits;
 mod failpoints;
@@ -50,6 +51,7 @@ mod suite;
 mod system;
 mod tactics;
 mod template;
+mod test_runners;
 mod verdict;
 mod waits;
 

@@ -142,6 +142,7 @@ impl NodeStep<'_> {
             // A disk fault excuses only the process that has met it.
             self.execution.record(me).has_disk_failed = false;
             self.execution.record(me).has_exited = false;
+            self.execution.record(me).exceptions.of_thread = None;
             self.execution.record(me).started = self.execution.now;
             self.record_event(|| EventKind::Started);
         }
@@ -334,6 +335,10 @@ impl NodeStep<'_> {
         self.log_disk_faults();
         for call in written.newly_lacked {
             self.execution.log(me, format_args!("misrule lacks {call}"));
+        }
+        if role == Role::Server && !written.lines.is_empty() {
+            let is_ready = self.execution.is_ready();
+            self.execution.record(me).exceptions.note(&written.lines, now, is_ready);
         }
         self.take_lines(role, written.lines, &written.probed.reached);
         for note in written.notes {

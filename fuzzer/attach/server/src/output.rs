@@ -94,6 +94,16 @@ impl Output {
         self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
     }
 
+    /// Whether its last line came just before this time.
+    pub(crate) fn is_recent(&self, now: Duration) -> bool {
+        self.tail.back().is_some_and(|(time, _)| now <= *time + TAIL.1)
+    }
+
+    /// All the lines that it still has.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = &str> {
+        self.tail.iter().map(|(_, line)| line.as_str())
+    }
+
     /// The end of the log, to append to an error.
     pub(crate) fn end(&self) -> String {
         if self.tail.is_empty() {

@@ -55,7 +55,7 @@ pub(crate) fn datum(text: &str) -> Datum {
 }
 
 /// The first words of a line that are the same each time it is logged: no numbers, IDs or months.
-pub(crate) fn words(line: &str) -> Vec<&str> {
+fn words(line: &str) -> Vec<&str> {
     let is_word = |word: &&str| {
         word.len() > 3
             && word.bytes().skip(1).all(|byte| byte.is_ascii_lowercase())

@@ -7,10 +7,10 @@
 use crate::config::Config;
 use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
+use crate::evidence::Evidence;
 use crate::execution::{ClientHealth, Execution, NodeRecord};
-use crate::half_open;
 use crate::lag::{Lack, source_of};
-use crate::overtime::{self, Conclusion, Missing, Overtime, Step};
+use crate::overtime::{self, Conclusion, Missing, Overtime, Step, Timers};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
 use crate::waits::{TEN_SECONDS, THREE_SECONDS};
 use misrule_engine::MAY_LAG;
@@ -27,6 +27,10 @@ pub(crate) const WRITES_SURVIVE: (&str, &str) =
 
 /// The timers for the pause between rounds: at first, and later.
 const PAUSES: [u8; 2] = [Cluster::SECOND, THREE_SECONDS];
+
+/// After faults, an application must answer this many reads in a row. It may hold a pool in which only some
+/// connections are dead.
+const STEADY_READS: usize = 4;
 
 /// What the rounds are for.
 #[derive(Default)]
@@ -67,6 +71,8 @@ pub(crate) struct RecoveryDriver {
     /// Set once the rounds are over.
     ending: Option<Ending>,
     overtime: Overtime,
+    /// As it was when data or progress was first missed. A skip may have caused what breaks later.
+    evidence: Option<Evidence>,
 }
 
 impl RecoveryDriver {
@@ -92,8 +98,14 @@ impl RecoveryDriver {
         {
             return self.wait_in_overtime(step, execution);
         }
-        let direction = self.next_in_time(config, execution, enabled);
+        let mut direction = self.next_in_time(config, execution, enabled);
         let missing = self.missing(&direction);
+        if missing.is_some() {
+            direction =
+                self.evidence.get_or_insert_with(|| Evidence::of(config, execution)).explain(direction);
+        } else if let Direction::Failed(violation) = &mut direction {
+            Evidence::of(config, execution).quote_in(violation);
+        }
         // More time would not withdraw this failure, and no skip has caused it.
         if missing.is_none() && matches!(direction, Direction::Failed(_)) && execution.skipped.is_zero() {
             self.count_end(execution);
@@ -106,8 +118,8 @@ impl RecoveryDriver {
             self.overtime.suspend(missing, direction.clone());
             // Replicas exist to outlast the power loss of a peer, so two hours without service are their
             // failure.
-            let keepalives = half_open::until_keepalives(execution).filter(|_| !config.has_only_replicas());
-            if let Some(step) = self.overtime.next(facts_of_overtime(config, execution), keepalives) {
+            let timers = (!config.has_only_replicas()).then(|| Timers::of(execution));
+            if let Some(step) = self.overtime.next(facts_of_overtime(config, execution), timers) {
                 let wait = self.wait_in_overtime(step, execution);
                 self.repeat(config, execution);
                 return wait;
@@ -143,8 +155,9 @@ impl RecoveryDriver {
             return end;
         };
         self.count_end(execution);
-        let cleared = match execution.excuses.unwatched.map_or(conclusion, Conclusion::Inconclusive) {
-            Conclusion::Upheld(verdict) => return verdict,
+        let unwatched = execution.excuses.unwatched.filter(|_| !self.overtime.has_skipped_hours());
+        let cleared = match unwatched.map_or(conclusion, Conclusion::Inconclusive) {
+            Conclusion::Upheld(verdict) => return with_skips(verdict, execution.skipped),
             Conclusion::Pass => Direction::Progressed,
             Conclusion::Inconclusive(doubt) => execution.give_up(doubt),
         };
@@ -163,9 +176,7 @@ impl RecoveryDriver {
             (Direction::Stalled(_), None) => Some(Missing::Progress),
             // A replica has had a quarter of an hour. A skip could make it copy its peer's data anew, which
             // would hide that it had lost some.
-            (Direction::Failed(loss), None)
-                if loss.property == WRITES_SURVIVE.0 && loss.detail != MAY_LAG =>
-            {
+            (Direction::Failed(loss), None) if loss.property == WRITES_SURVIVE.0 && !is_lag(verdict) => {
                 Some(Missing::Data)
             }
             _ => None,
@@ -282,8 +293,10 @@ impl RecoveryDriver {
             let turns = |node| {
                 if config.settings.integer("serving") == 0 { config.node(node).servers_asked() } else { 1 }
             };
+            let each = if config.has_applications() && !execution.is_calm() { STEADY_READS } else { 1 };
             let reads = |node| {
-                (0..keys).flat_map(move |key| std::iter::repeat_n(Request::Read { node, key }, turns(node)))
+                let count = each * turns(node);
+                (0..keys).flat_map(move |key| std::iter::repeat_n(Request::Read { node, key }, count))
             };
             self.left.extend(bits(self.asked(config)).flat_map(reads));
         }
@@ -333,7 +346,7 @@ impl RecoveryDriver {
         };
         let facts = self.facts(config, execution);
         let now = execution.now;
-        match self.verdict(round, &facts, execution) {
+        match self.verdict(round, &facts, config, execution) {
             Verdict::Again => {}
             Verdict::AgainAfter(pause) => self.pauses_until = now + pause,
             Verdict::Write => {
@@ -341,7 +354,7 @@ impl RecoveryDriver {
                 self.enter(Stage::Writing, now);
             }
             Verdict::TestPointer => {
-                self.enter(Stage::TestingPointer(self.loss(facts.passed, execution)), now);
+                self.enter(Stage::TestingPointer(self.loss(facts.passed)), now);
             }
             Verdict::Pass => {
                 self.overtime.settle();
@@ -350,7 +363,7 @@ impl RecoveryDriver {
             Verdict::Stall => {
                 return Some(Direction::Stalled(format!("{} s", config.outage_max().as_secs())));
             }
-            Verdict::Loss => return Some(Direction::Failed(self.loss(facts.passed, execution))),
+            Verdict::Loss => return Some(Direction::Failed(self.loss(facts.passed))),
             Verdict::WrongPointer => {
                 return Some(Direction::Failed(unsupported(format!(
                     "setting `requests.read.value`: it finds nothing even after a write, in {:.200}",
@@ -369,15 +382,16 @@ impl RecoveryDriver {
 
     /// The minimizer gets the failure that it looks for after a shorter wait. Any other one keeps its wait,
     /// since that failure may still follow.
-    fn verdict(&self, round: Round, facts: &Facts, execution: &Execution) -> Verdict {
+    fn verdict(&self, round: Round, facts: &Facts, config: &Config, execution: &Execution) -> Verdict {
         let verdict = judge(round, facts);
         let hurried = judge(round, &Facts { is_hurried: true, ..*facts });
         let end = match hurried {
             _ if hurried == verdict => return verdict,
             Verdict::Stall => Direction::Stalled(String::new()),
-            Verdict::Loss => Direction::Failed(self.loss(facts.passed, execution)),
+            Verdict::Loss => Direction::Failed(self.loss(facts.passed)),
             _ => return verdict,
         };
+        let end = if is_lag(&end) { end } else { Evidence::of(config, execution).explain(end) };
         if is_expected(&end) && may_hurry() { hurried } else { verdict }
     }
 
@@ -424,25 +438,37 @@ impl RecoveryDriver {
     }
 
     /// The failure for the data that a node lacks, this long after faults have stopped.
-    fn loss(&self, passed: Duration, execution: &Execution) -> Violation {
+    fn loss(&self, passed: Duration) -> Violation {
         if let Stage::TestingPointer(loss) = &self.stage {
             return loss.clone();
         }
         let lack = self.lacking.as_ref().expect("only a lack leads to a loss");
-        let mut text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
-        if !execution.skipped.is_zero() {
-            let minutes = execution.skipped.as_secs() / 60;
-            _ = write!(
-                text,
-                "\nThe clocks also skipped {minutes} minutes, so that the servers' timers expired."
-            );
-        }
+        let text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
         let mut loss = Violation::new("workload", WRITES_SURVIVE.0, text);
         if lack.source == Source::Known {
             MAY_LAG.clone_into(&mut loss.detail);
         }
         loss
     }
+}
+
+/// Whether the verdict is that a replica lacks data which another one has.
+fn is_lag(verdict: &Direction) -> bool {
+    matches!(verdict, Direction::Failed(loss) if loss.detail == MAY_LAG)
+}
+
+/// The verdict, which says how long misrule has waited for the servers' timers.
+fn with_skips(mut verdict: Direction, skipped: Duration) -> Direction {
+    if let Direction::Failed(Violation { message, .. }) | Direction::StalledBy { remark: message, .. } =
+        &mut verdict
+        && !skipped.is_zero()
+    {
+        let minutes = skipped.as_secs() / 60;
+        let time =
+            if minutes < 120 { format!("{minutes} minutes") } else { format!("{} hours", minutes / 60) };
+        _ = write!(message, "\nThe clocks also skipped {time}, so that the servers' timers expired.");
+    }
+    verdict
 }
 
 fn facts_of_overtime(config: &Config, execution: &Execution) -> overtime::Facts {

@@ -3,8 +3,9 @@
 use crate::config::NodeConfig;
 use crate::hints;
 use crate::output::{Line, Output};
+use crate::test_runners::failed_test;
 use misrule_kernel::Machine;
-use misrule_launch::{Program, common_variables};
+use misrule_launch::{Program, common_variables, signature};
 use misrule_syscalls::{DATA, NodeState, SimulatedSyscalls};
 use misrule_tracer::{
     Cause, Clock, Core, End, Identity, Inexact, Life, Member, Namespace, Node, NodeCopy, Probe, Probed,
@@ -341,6 +342,17 @@ impl Running {
 
     pub(crate) fn tail(&self) -> String {
         self.output.tail()
+    }
+
+    /// What tells this end of the program from others.
+    pub(crate) fn signature(&self, status: ExitStatus, now: Duration) -> String {
+        signature(Some(status), &self.tail(), self.output.is_recent(now), &self.last.incidents.stack)
+    }
+
+    /// What tells this failure of a test suite from others. Its last line is only a count.
+    pub(crate) fn signature_of_tests(&self, status: ExitStatus) -> String {
+        let failed = self.output.lines().find_map(failed_test);
+        failed.map_or_else(|| signature(Some(status), &self.tail(), false, &[]), str::to_owned)
     }
 
     /// The top of the stack of a thread that has crashed in the last step, to append to a message.

@@ -317,7 +317,7 @@ impl NodeStep<'_> {
             }
             Stage::StartingFirst(node, ..) | Stage::RunningFirst(node) if node == me => {
                 match &self.execution.suite.failure {
-                    Some(failure) => format!("without any fault, {failure}"),
+                    Some(failure) => format!("without any fault, {}", failure.message),
                     None if self.config.suite().is_some() => format!("the tests have not ended{log}"),
                     None => format!("the `first_` command has not ended{log}"),
                 }

@@ -192,6 +192,8 @@ impl NodeStep<'_> {
             self.transmit(to, packet);
         }
         self.execution.record(self.node.me).due = self.due();
+        self.execution.record(self.node.me).last_due =
+            self.program(Role::Server).as_ref().and_then(|server| server.last.last_due);
         self.execution.record(self.node.me).is_operated = self.program(Role::Command).is_some();
         self.set_timers();
         let Execution { now, digest, ref records, .. } = *self.execution;

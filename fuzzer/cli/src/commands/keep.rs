@@ -227,11 +227,10 @@ fn file_under_bug(
         return Ok(None);
     };
     if let Some(death) = death {
-        let so = if is_tested { "lack further symptoms" } else { "have not been tested" };
-        session
-            .warn(&format!("an execution near the schedule ends its process, so its rules {so}: {death}"))?;
+        let so = if is_tested { "its rules lack further symptoms" } else { "it gets no rule" };
+        session.warn(&format!("an execution near the schedule ends its process, so {so}: {death}"))?;
     } else if !is_tested && !loaded.ends_process() {
-        session.warn("the schedule does not show its failure here, so its rule has not been tested")?;
+        session.warn("the schedule does not show its failure here, so it gets no rule")?;
     }
     if is_reopened {
         let advice = "if its guards fail, restore them from before the fix";
@@ -248,7 +247,7 @@ fn file_under_bug(
             quoted(link)
         ))?;
     }
-    if !arguments.json {
+    if !arguments.json && (is_tested || !added.is_empty()) {
         let already = format!("excuses {} already", clean(&file));
         let what = if added.is_empty() { &already } else { "now excuses a failure of" };
         writeln!(session.out, "{} {what}", clean(&bug.path.display().to_string()))?;
@@ -259,6 +258,9 @@ fn file_under_bug(
                 all => format!("if it needs {all}"),
             };
             writeln!(session.out, "  {}", clean(&format!("{}, {needs}", rule.properties.join(" or "))))?;
+            for detail in rule.details.iter().filter(|detail| !detail.is_empty()) {
+                writeln!(session.out, "    with the detail {}", clean(&quoted(detail)))?;
+            }
             if !rule.fails_in.is_empty() {
                 writeln!(
                     session.out,

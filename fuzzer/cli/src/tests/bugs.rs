@@ -250,6 +250,20 @@ fn a_fix_makes_guards_even_if_it_has_made_their_steps_impossible() {
 }
 
 #[test]
+fn a_guard_that_has_lost_steps_fails_once_its_bug_is_back() {
+    let (broken, fixed) = (store::<LOSES_ON_SYNC>(), store::<NEVER_PULLS>());
+    let sandbox = with_open_bug(&broken);
+    sandbox.run_with(&fixed, "regress --fixed lost").expect_out(0, "that cannot happen any more");
+    for rewrite in ["regress", "regress --repair --update"] {
+        sandbox.run_with(&fixed, rewrite).expect(0);
+        sandbox.run_with(&broken, "regress").expect_out(1, "fails otherwise: nothing-lost");
+        sandbox.run_with(&broken, "replay corpus/store/lost.schedule").expect_out(1, "nothing-lost");
+        let campaign = sandbox.run_with(&broken, "fuzz --executions 1 --steps-max 1 --liveness never");
+        campaign.expect_out(1, "now it breaks nothing-lost");
+    }
+}
+
+#[test]
 fn what_a_neighbor_still_shows_becomes_another_bug() {
     let sandbox = with_open_bug(&store::<LOSES_ON_SYNC>());
     let half_fixed = store::<LOSES_ON_SECOND_SYNC>();

@@ -11,8 +11,10 @@ use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use crate::until::FailureNames;
 use misrule_engine::bugs::{Bug, Excuse, OnBase};
-use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Varied};
-use misrule_world::{Expectation, FacetId, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target, mix};
+use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Source, Varied};
+use misrule_world::{
+    Expectation, FacetId, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target, Violation, mix,
+};
 use std::sync::Arc;
 
 /// Why a campaign ended without a result.
@@ -160,24 +162,30 @@ pub struct Entry {
     pub schedule: Schedule,
     /// The verdict that its header expects.
     pub expect: Expectation,
+    /// Whether any failure of the expected property is the expected one.
+    pub has_outdated_fingerprint: bool,
+    /// The seed and the steps with which a guard once failed. They may drift, but must not fail.
+    pub before_fix: Option<(u64, Schedule)>,
     /// The target to replay it with, if the entry's specification is not the campaign's.
     pub target: Option<Target>,
 }
 
 impl Entry {
     /// Whether its header records this failure.
-    pub(crate) fn records(&self, shown: Fingerprint) -> bool {
-        matches!(&self.expect, Expectation::Fail { fingerprint, .. } if *fingerprint == shown.to_string())
+    pub(crate) fn records(&self, violation: &Violation) -> bool {
+        let Expectation::Fail { property, fingerprint } = &self.expect else { return false };
+        *fingerprint == Fingerprint::of(violation).to_string()
+            || self.has_outdated_fingerprint && *property == violation.property
     }
 }
 
 impl std::fmt::Debug for Entry {
     /// A target has no `Debug`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { name, setup, seed, schedule, expect, target: _ } = self;
+        let Self { name, setup, seed, schedule, expect, .. } = self;
         let mut entry = f.debug_struct("Entry");
         entry.field("name", name).field("setup", setup).field("seed", seed);
-        entry.field("schedule", schedule).field("expect", expect).finish()
+        entry.field("schedule", schedule).field("expect", expect).finish_non_exhaustive()
     }
 }
 
@@ -234,22 +242,22 @@ impl Campaign<'_> {
         Some(((lens as u8, Key::QUANTITY), stages))
     }
 
-    /// The entries of the regression corpus that record this fingerprint, and belong to no bug. Without a
+    /// The entries of the regression corpus that record this failure, and belong to no bug. Without a
     /// rule, similarity decides what they make known.
-    fn without_rule(&self, fingerprint: Fingerprint) -> impl Iterator<Item = &Entry> {
+    fn without_rule(&self, violation: &Violation) -> impl Iterator<Item = &Entry> {
         let has_rule = |entry: &Entry| self.options.bugs.iter().any(|bug| bug.entries.contains(&entry.name));
-        self.corpus.iter().filter(move |entry| entry.records(fingerprint) && !has_rule(entry))
+        self.corpus.iter().filter(move |entry| entry.records(violation) && !has_rule(entry))
     }
 
-    /// Whether an entry without a rule records this fingerprint.
-    pub(crate) fn knows(&self, fingerprint: Fingerprint) -> bool {
-        self.without_rule(fingerprint).next().is_some()
+    /// Whether an entry without a rule records this failure.
+    pub(crate) fn knows(&self, violation: &Violation) -> bool {
+        self.without_rule(violation).next().is_some()
     }
 
     /// Whether only a job can tell if the failure is new. A bug may excuse even a property that its rules
     /// lack, if the same steps break one of theirs first.
     pub(crate) fn may_know(&self, found: &Found) -> bool {
-        self.knows(found.fingerprint) || (self.has_excuses() && found.can_be_minimized())
+        self.knows(&found.violation) || (self.has_excuses() && found.can_be_minimized())
     }
 
     /// Whether there are open bugs or a base build.
@@ -259,14 +267,20 @@ impl Campaign<'_> {
 
     /// The failure as far as it is known without a job, which may be impossible or too late.
     pub fn unexamined(&self, found: &Found) -> Failure {
-        let covers = |bug: &&Bug| !found.lacks_need && bug.covering(&found.violation).next().is_some();
+        // No experiment can run on a failure that ends its process, so one of the bug's own must be like it.
+        let is_own = |bug: &Bug| {
+            Source::of(&found.violation) != Some(Source::Process)
+                || self.corpus.iter().any(|it| bug.entries.contains(&it.name) && it.records(&found.violation))
+        };
+        let covers =
+            |bug: &&Bug| !found.lacks_need && bug.covering(&found.violation).next().is_some() && is_own(bug);
         let excuse = self
             .options
             .bugs
             .iter()
             .find(covers)
             .map_or(Excuse::None, |it| Excuse::Untested(it.name.clone()));
-        let known = excuse != Excuse::None || self.knows(found.fingerprint);
+        let known = excuse != Excuse::None || self.knows(&found.violation);
         Failure { known, excuse, ..found.as_found() }.compared(found.base.clone())
     }
 
@@ -282,14 +296,14 @@ impl Campaign<'_> {
 
     /// Whether failures with one fingerprint can count as several. That takes minimal schedules.
     pub(crate) fn tells_bugs_apart(&self) -> bool {
-        self.target.capabilities().replays_exactly && self.options.minimize != Budget::NONE
+        self.options.minimize != Budget::NONE
     }
 
     /// Whether the regression corpus has an entry with this failure's fingerprint, and a similar profile if
     /// it has one. This executes the entries, so only a worker may call it.
     pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
         let Some(profile) = failure.profile.as_ref().filter(|_| self.tells_bugs_apart()) else {
-            return self.knows(failure.fingerprint);
+            return self.knows(&failure.violation);
         };
         let is_alike = |entry: &Entry| {
             entry.target.as_ref().unwrap_or(self.target).open(&entry.setup).is_ok_and(|mut run| {
@@ -297,7 +311,7 @@ impl Campaign<'_> {
                     .is_like(profile)
             })
         };
-        self.without_rule(failure.fingerprint).any(|entry| entry.schedule.tail.is_some() || is_alike(entry))
+        self.without_rule(&failure.violation).any(|entry| entry.schedule.tail.is_some() || is_alike(entry))
     }
 
     /// Whether `--until` lets the failure end the campaign.
@@ -313,13 +327,13 @@ impl Campaign<'_> {
     /// Whether the search may continue after this failure, and so competes with its minimization for time.
     pub fn continues_after(&self, found: &Found) -> bool {
         // A failure that an open bug excuses is not minimized.
-        self.options.stop_after_failures != 1 || !self.waits_for(found) || self.knows(found.fingerprint)
+        self.options.stop_after_failures != 1 || !self.waits_for(found) || self.knows(&found.violation)
     }
 
     /// Whether minimizing the failure may be cut short for the search. An entry without a rule can only be
     /// compared with a minimal schedule.
     pub fn may_cut_minimizing(&self, found: &Found) -> bool {
-        self.continues_after(found) && !(self.tells_bugs_apart() && self.knows(found.fingerprint))
+        self.continues_after(found) && !(self.tells_bugs_apart() && self.knows(&found.violation))
     }
 
     fn is_presumed_known(&self, found: &Found) -> bool {

@@ -2,8 +2,10 @@
 //!
 //! If all bugs of a target break one property, a frequent bug fills any sample of the failing executions. An
 //! *outlier* is one that no earlier one explains: it lacks a kind of step of each, or fails in another kind.
+//! Where nodes are processes, all executions have the same kinds of steps, so only the faults count.
 
-use misrule_engine::Fingerprint;
+use misrule_engine::bugs::Need;
+use misrule_engine::{Failure, Fingerprint};
 use misrule_world::{Choice, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,10 +28,11 @@ fn step_kind(choice: Choice) -> Option<StepKind> {
 }
 
 /// The kinds of steps in a failing schedule, and the kind of the step that fails.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outline {
     kinds: BTreeSet<StepKind>,
     last: Option<StepKind>,
+    faults: BTreeSet<Need>,
 }
 
 impl Outline {
@@ -37,17 +40,29 @@ impl Outline {
         // `collect` would sort all steps first.
         let mut kinds = BTreeSet::new();
         kinds.extend(choices.iter().copied().filter_map(step_kind));
-        Self { kinds, last: choices.last().copied().and_then(step_kind) }
+        Self { kinds, ..Self::default() }.ending_like(choices)
+    }
+
+    pub(crate) fn of_faults(faults: BTreeSet<Need>) -> Self {
+        Self { faults, ..Self::default() }
+    }
+
+    /// That of a failure's shortest schedule.
+    pub(crate) fn of_failure(failure: &Failure) -> Self {
+        match failure.profile.as_ref().filter(|_| failure.capture().is_some()) {
+            Some(profile) => Self::of_faults(profile.faults().clone()),
+            None => Self::of(&failure.minimized),
+        }
     }
 
     /// The same kinds of steps, failing where `choices` do.
     pub(crate) fn ending_like(&self, choices: &[Choice]) -> Self {
-        Self { kinds: self.kinds.clone(), last: choices.last().copied().and_then(step_kind) }
+        Self { last: choices.last().copied().and_then(step_kind), ..self.clone() }
     }
 
     /// Whether the bug of this schedule may be that of the other too.
     pub(crate) fn explains(&self, other: &Self) -> bool {
-        self.last == other.last && self.kinds.is_subset(&other.kinds)
+        self.last == other.last && self.kinds.is_subset(&other.kinds) && self.faults.is_subset(&other.faults)
     }
 }
 

@@ -106,6 +106,6 @@ impl Campaign<'_> {
     /// Whether the task at `place` replays an entry of the regression corpus that records this failure.
     pub fn records(&self, place: Place, violation: &Violation) -> bool {
         let entry = self.corpus.get(place.shard as usize).filter(|_| place.generation == 0);
-        entry.is_some_and(|entry| entry.records(Fingerprint::of(violation)))
+        entry.is_some_and(|entry| entry.records(violation))
     }
 }

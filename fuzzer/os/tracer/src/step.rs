@@ -193,6 +193,8 @@ pub struct Stepped {
     pub sources: Vec<Source>,
     /// When the next timer expires. That may be in the past.
     pub due: Option<Duration>,
+    /// When the last timer of the next month expires.
+    pub last_due: Option<Duration>,
     /// Whether some input is not read yet.
     pub has_input: bool,
     /// How many threads the program has.

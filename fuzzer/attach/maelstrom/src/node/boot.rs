@@ -3,7 +3,7 @@
 use super::{Message, Node, Nodes};
 use crate::clock::Clock;
 use crate::log::Reader;
-use crate::process::{NodeError, Race};
+use crate::process::{NodeError, Race, STARTS};
 use crate::protocol::{Address, summarize};
 use crate::repeats::IoHash;
 use misrule_launch::lacks_a_program;
@@ -88,7 +88,7 @@ impl Nodes {
         node.error = node.get_ready(&init, cx, self).err();
         let failed = node.error.clone();
         node.end_step(cx, self);
-        if let Some(NodeError::Violated { text, .. }) = failed {
+        if let Some(NodeError::Violated { text, detail, .. }) = failed {
             // No fault has happened before a first start, and the node has had no time to leak anything.
             let lacks = node
                 .process
@@ -98,7 +98,16 @@ impl Nodes {
             if lacks && !cx.restarts() {
                 machine::fails(format_args!("this machine cannot start a node: it {text}"));
             }
-            return Err(BootError(format!("it {text}")));
+            if !cx.restarts() {
+                return Err(BootError(format!("it {text}")));
+            }
+            // The checker reports it, since the error of a boot has no detail.
+            node.error = Some(NodeError::Violated {
+                property: STARTS,
+                text: format!("did not start: it {text}"),
+                detail,
+            });
+            return Ok(node);
         }
         node.process.borrow_mut().limit_memory();
         Ok(node)

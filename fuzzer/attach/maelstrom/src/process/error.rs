@@ -9,6 +9,12 @@ pub(super) const UNRESPONSIVE_MAX: Duration = Duration::from_secs(10);
 /// Before it reads its first input, a node may compute this long: the command may compile the program.
 const START_MAX: Duration = Duration::from_mins(2);
 
+/// The property that a node breaks by ending.
+pub(super) const RUNS: &str = "node-runs";
+
+/// The property that it breaks by failing before it is ready.
+pub(crate) const STARTS: &str = "node-starts";
+
 /// Why a node cannot go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NodeError {
@@ -17,6 +23,8 @@ pub(crate) enum NodeError {
         property: &'static str,
         /// A description that follows the node's name in a sentence.
         text: String,
+        /// Tells the exits of a program apart.
+        detail: String,
     },
     /// misrule has stopped watching the node, so the execution is inconclusive.
     Unwatched,
@@ -29,13 +37,13 @@ pub(super) fn busy_max(is_starting: bool) -> Duration {
 
 impl NodeError {
     pub(crate) fn new(property: &'static str, text: impl Into<String>) -> Self {
-        Self::Violated { property, text: without_secrets(&text.into()).into_owned() }
+        Self::Violated { property, text: without_secrets(&text.into()).into_owned(), detail: String::new() }
     }
 
     /// The node has closed a stream.
     pub(super) fn ended(status: Option<ExitStatus>) -> Self {
         Self::new(
-            "node-runs",
+            RUNS,
             status.map_or_else(|| "closed its standard input or output".to_owned(), describe_exit),
         )
     }

@@ -7,12 +7,12 @@ mod threads;
 mod timers;
 mod traced;
 
-pub(crate) use error::NodeError;
+pub(crate) use error::{NodeError, STARTS};
 pub(crate) use step::{Race, TimeSlice};
 
 use crate::clock::Clock;
 use crate::platform;
-use misrule_launch::{excerpt, report_untraced, without_secrets};
+use misrule_launch::{excerpt, explaining, report_untraced, signature, without_secrets};
 use misrule_tracer::{Cause, End, Identity, Image, Inexact};
 use misrule_world::machine::own_code;
 use misrule_world::observe::is_followed;
@@ -223,15 +223,19 @@ impl Process {
     /// The error for a node that has done what `text` says, with an excerpt of its log.
     pub(crate) fn error_with_log(&mut self, property: &'static str, text: &str) -> NodeError {
         self.flush_log();
-        let log = if self.written.log.is_empty() { &self.log_end } else { &self.written.log };
+        let is_recent = !self.written.log.is_empty();
+        let log =
+            explaining(&String::from_utf8_lossy(&self.log_end), &String::from_utf8_lossy(&self.written.log));
         // The excerpt may cut a secret in two.
-        let log = excerpt(&without_secrets(&String::from_utf8_lossy(log)));
-        NodeError::new(property, format!("{text}{log}"))
+        let log = without_secrets(&log).into_owned();
+        let detail = (property == error::RUNS).then(|| signature(self.status(), &log, is_recent, &[]));
+        let text = without_secrets(text).into_owned() + &excerpt(&log);
+        NodeError::Violated { property, text, detail: detail.unwrap_or_default() }
     }
 
     fn with_log(&mut self, error: NodeError) -> NodeError {
         match error {
-            NodeError::Violated { property, text } => self.error_with_log(property, &text),
+            NodeError::Violated { property, text, .. } => self.error_with_log(property, &text),
             NodeError::Unwatched => error,
         }
     }

@@ -169,6 +169,7 @@ impl Config {
         operations.add_own(own, entry, settings)?;
         let exclusions = operations.exclusions(&nodes);
         let (operations, actions): (Vec<_>, Vec<_>) = operations.0.into_iter().unzip();
+        let has_roles = nodes.iter().any(|node| node.role != nodes[0].role);
         let vocabulary = Vocabulary {
             nodes: nodes.len() as NodeId,
             timers: waits::names(),
@@ -177,6 +178,7 @@ impl Config {
             clients: settings.integer("clients") as u8,
             asks_once: true,
             open_kinds: true,
+            roles: if has_roles { nodes.iter().map(|node| node.role.clone()).collect() } else { Vec::new() },
             ..Vocabulary::default()
         };
         let [goals, never, view, events] =
@@ -249,6 +251,10 @@ impl Config {
         let servers = || self.nodes.iter().filter(|node| node.has_server());
         let extend = |base: &NodeConfig| servers().all(|it| it.server_words.starts_with(&base.server_words));
         servers().count() > 1 && servers().all(|node| node.kind.is_none()) && servers().any(extend)
+    }
+
+    pub(crate) fn has_applications(&self) -> bool {
+        self.nodes.iter().any(|node| node.kind == Some(Kind::App))
     }
 
     /// Whether a built-in client asks for the server's status by itself.

@@ -2,12 +2,14 @@
 
 mod coverage;
 mod diagnostics;
+mod exceptions;
 mod excuses;
 mod record;
 mod requests;
 mod startup;
 
-pub(crate) use record::{ClientHealth, NodeRecord, Pending};
+pub(crate) use exceptions::DeadThread;
+pub(crate) use record::{ClientHealth, NodeRecord, Pending, STAYS_UP};
 pub(crate) use requests::{Open, Purpose};
 pub(crate) use startup::Stage;
 
@@ -46,7 +48,7 @@ pub(crate) struct Suite {
     /// Whether an application has accepted a connection since its last run began.
     pub(crate) has_reached_app: bool,
     /// How the last run has failed. `None` if it has passed, or still runs.
-    pub(crate) failure: Option<String>,
+    pub(crate) failure: Option<Violation>,
 }
 
 #[derive(Clone)]

@@ -1,11 +1,15 @@
 //! The state of a node that survives its restarts, or that other nodes need.
 
+use super::exceptions::Exceptions;
 use crate::load::Load;
 use misrule_kernel::Machine;
 use misrule_world::DiskImage;
 use misrule_world::failpoint::Failpoint;
 use std::sync::Weak;
 use std::time::Duration;
+
+/// A server that has run for this long has started successfully.
+pub(crate) const STAYS_UP: Duration = Duration::from_secs(5);
 
 /// Tells a client program that hangs from a server that does not reply.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -34,6 +38,8 @@ pub(crate) enum Pending {
 pub(crate) struct NodeRecord {
     pub(crate) machine: Weak<Machine>,
     pub(crate) due: Option<Duration>,
+    /// When the last timer of its server expires.
+    pub(crate) last_due: Option<Duration>,
     /// How many programs it has started in each role.
     pub(crate) starts: [u32; 3],
     /// The sum of its clock's jumps, in nanoseconds.
@@ -61,6 +67,9 @@ pub(crate) struct NodeRecord {
     pub(crate) exits: u32,
     /// How the last one went, in one line.
     pub(crate) last_exit: String,
+    /// What tells that exit from others.
+    pub(crate) exit_signature: String,
+    pub(crate) exceptions: Exceptions,
     /// How long it had run by then.
     pub(crate) last_life: Duration,
     /// Its allowed exits since the faults have stopped.
@@ -83,6 +92,13 @@ pub(crate) struct NodeRecord {
 }
 
 impl NodeRecord {
+    /// Whether its server has yet to show that it stays up. One that gave up after a while must last longer
+    /// than that.
+    pub(crate) fn is_unsteady(&self, now: Duration, patience: Duration) -> bool {
+        let needed = STAYS_UP + Some(self.last_life).filter(|it| *it < patience).unwrap_or_default();
+        self.has_exited || now < self.started + needed
+    }
+
     /// Whether the server is right to exit, or not to serve.
     pub(crate) fn may_refuse(&self) -> bool {
         self.has_disk_failed || self.has_bad_data

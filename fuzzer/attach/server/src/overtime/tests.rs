@@ -2,13 +2,15 @@
 
 use super::Conclusion::{Inconclusive, Pass, Upheld};
 use super::Missing::{Agreement, Data, Progress};
-use super::{Facts, Missing, Overtime, Step};
+use super::{Facts, Missing, Overtime, Step, Timers};
 use crate::doubt::Doubt::{AgreesLate, CatchesUp, FinalRequests, HalfOpen, Late, Operated};
 use misrule_world::Direction;
 use std::time::Duration;
 
 const START: Facts = Facts { now: Duration::ZERO, work: 0, patience: Duration::from_secs(20) };
-const KEEPALIVES: Option<Duration> = Some(Duration::from_mins(40));
+const NO_TIMERS: Option<Timers> = Some(Timers { keepalives: None, last: None });
+const KEEPALIVES: Option<Timers> = Some(Timers { keepalives: Some(Duration::from_mins(40)), last: None });
+const A_WEEK: Option<Timers> = Some(Timers { keepalives: None, last: Some(Duration::from_hours(7 * 24)) });
 
 fn verdict(number: usize) -> Direction {
     Direction::Stalled(number.to_string())
@@ -51,7 +53,10 @@ fn time_passes_as_usual_before_and_after_the_skips() {
         (&[Data], 0, None, &[18, 23, 7]),
         (&[Progress], 0, None, &[18, 23, 7]),
         (&[Data], 10_000, None, &[4, 23, 7]),
-        (&[Progress], 0, KEEPALIVES, &[18, 23, 7, 1, 7]),
+        (&[Progress], 0, KEEPALIVES, &[18, 23, 7, 1, 7, 17, 7]),
+        (&[Data], 0, NO_TIMERS, &[18, 23, 7, 17, 7]),
+        (&[Data], 0, A_WEEK, &[18, 23, 7, 17, 7, 13, 7]),
+        (&[Data], 10_000, A_WEEK, &[4, 23, 7]),
         (&[Agreement], 0, None, &[18]),
         (&[Progress, Data], 0, KEEPALIVES, &[]),
     ] {
@@ -61,9 +66,22 @@ fn time_passes_as_usual_before_and_after_the_skips() {
 }
 
 #[test]
-fn the_skips_pass_an_hour_and_end_before_the_keepalives_of_tcp() {
-    let all: Duration = (0..).map_while(super::skip_number).sum();
-    assert_eq!(all.as_secs() / 60, 80);
+fn the_first_skips_end_before_the_keepalives_of_tcp_and_later_ones_pass_a_day_and_the_last_timer() {
+    let minutes = |timers| {
+        let mut overtime = missing(&[Data]);
+        let all = steps(0, |facts| overtime.next(facts, timers)).into_iter();
+        all.map(|step| if let Step::Skip(skip) = step { skip.as_secs() } else { 0 }).sum::<u64>() / 60
+    };
+    assert_eq!([minutes(None), minutes(NO_TIMERS) / 60, minutes(A_WEEK) / 60], [80, 36, 37 + 7 * 24]);
+}
+
+#[test]
+fn long_skips_can_clear_the_servers_but_raise_no_doubt() {
+    let mut overtime = missing(&[Data]);
+    steps(0, |facts| overtime.next(facts, KEEPALIVES));
+    overtime.suspend(Data, verdict(1));
+    assert_eq!(overtime.conclude(true, None), Some(Pass));
+    assert_eq!(overtime.conclude(false, Some(FinalRequests)), Some(Upheld(verdict(0))));
 }
 
 #[test]
@@ -96,7 +114,8 @@ fn only_data_that_comes_before_the_keepalives_is_a_pass() {
         (&[Progress, Data], None, false, None, Inconclusive(Late)),
     ] {
         let mut overtime = missing(all);
-        steps(0, |facts| overtime.next(facts, keepalives));
+        // Such a busy cluster gets no long skips.
+        steps(10_000, |facts| overtime.next(facts, keepalives));
         assert_eq!(
             overtime.conclude(has_progressed, doubt),
             Some(expected),

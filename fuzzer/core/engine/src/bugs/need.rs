@@ -3,10 +3,12 @@
 use crate::target::settings_with;
 use misrule_world::{Choice, ChoiceKind, Contract, LinkOrder, Role, Setting, Setup, Target, Vocabulary};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
 const REORDER: &str = "reorder";
+const OF: &str = "of";
 const SET: &str = "set";
 const CONTRACT: &str = "contract";
 
@@ -28,6 +30,13 @@ const NAMED: [ChoiceKind; 4] =
 pub enum Need {
     /// A fault, by its word in a schedule.
     Fault(String),
+    /// A fault that strikes a server with this role.
+    FaultOfRole {
+        /// Its word in a schedule.
+        word: String,
+        /// The name of the role.
+        role: String,
+    },
     /// A link that reorders messages.
     Reorder,
     /// A harsh disk, by its word in a contract, such as `sync-fail=drops`.
@@ -59,14 +68,42 @@ pub(crate) fn name_of(choice: Choice, names: &Vocabulary) -> Option<&str> {
     }
 }
 
+/// The role of the server that a choice is about. A link has none.
+fn role_of(mut choice: Choice, names: &Vocabulary) -> Option<&String> {
+    let mut nodes = choice.nodes_mut();
+    let node = *nodes.next()?;
+    names.roles.get(usize::from(node)).filter(|_| nodes.next().is_none())
+}
+
 impl Need {
     /// The need that a choice meets, if it is a fault or has a name.
     pub fn of(choice: Choice, names: &Vocabulary) -> Option<Self> {
         let word = choice.word().to_owned();
         if choice.role() == Role::Fault {
-            return Some(Self::Fault(word));
+            return Some(match role_of(choice, names) {
+                Some(role) => Self::FaultOfRole { word, role: role.clone() },
+                None => Self::Fault(word),
+            });
         }
         Some(Self::Step { word, name: name_of(choice, names)?.to_owned() })
+    }
+
+    /// The needs of the faults among these choices, and of those in which they end.
+    pub fn of_faults(choices: &[Choice], names: &Vocabulary) -> BTreeSet<Self> {
+        let all = choices.iter().flat_map(|choice| [Some(*choice), choice.ending()]).flatten();
+        all.filter(|choice| choice.role() == Role::Fault).filter_map(|it| Self::of(it, names)).collect()
+    }
+
+    pub(super) fn is_fault(&self) -> bool {
+        matches!(self, Self::Fault(_) | Self::FaultOfRole { .. })
+    }
+
+    /// The same need, at a server of any role.
+    pub(super) fn without_role(&self) -> Self {
+        match self {
+            Self::FaultOfRole { word, .. } => Self::Fault(word.clone()),
+            other => other.clone(),
+        }
     }
 
     /// The harsh disks that a contract has.
@@ -79,6 +116,7 @@ impl Need {
     pub fn exists_in(&self, target: &Target, names: &Vocabulary) -> bool {
         match self {
             Self::Fault(_) | Self::Reorder | Self::Contract(_) => true,
+            Self::FaultOfRole { role, .. } => names.roles.contains(role),
             Self::Setting { name, .. } => Setting::find(&target.settings, name).is_some(),
             Self::Step { word, name } if word == ChoiceKind::Deliver.word() => {
                 names.open_kinds || names.kinds.contains(&&**name)
@@ -90,8 +128,10 @@ impl Need {
     }
 
     pub(super) fn is_met_by(&self, choice: Choice, names: &Vocabulary) -> bool {
+        let is_fault = |word| choice.word() == word || choice.ending().is_some_and(|it| it.word() == word);
         match self {
-            Self::Fault(word) => choice.word() == word || choice.ending().is_some_and(|it| it.word() == word),
+            Self::Fault(word) => is_fault(word),
+            Self::FaultOfRole { word, role } => is_fault(word) && role_of(choice, names) == Some(role),
             Self::Step { word, name } => choice.word() == word && name_of(choice, names) == Some(name),
             Self::Reorder | Self::Contract(_) | Self::Setting { .. } => false,
         }
@@ -122,7 +162,7 @@ impl Need {
                 let own = setup.settings.word(setting.name);
                 value.as_ref().map_or(own != setting.default_value(), |value| own == value)
             }),
-            Self::Fault(_) | Self::Step { .. } => {
+            Self::Fault(_) | Self::FaultOfRole { .. } | Self::Step { .. } => {
                 self.may_be_unlisted(choices) || choices.iter().any(|choice| self.is_met_by(*choice, names))
             }
         }
@@ -140,7 +180,7 @@ impl Need {
             Self::Setting { name, .. } => {
                 setup_with(target, setup, name, &Setting::find(&target.settings, name)?.default_value())
             }
-            Self::Fault(_) | Self::Step { .. } => None,
+            Self::Fault(_) | Self::FaultOfRole { .. } | Self::Step { .. } => None,
         }
     }
 }
@@ -155,6 +195,7 @@ impl fmt::Display for Need {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Fault(word) => f.write_str(word),
+            Self::FaultOfRole { word, role } => write!(f, "{word} {OF} {role}"),
             Self::Reorder => f.write_str(REORDER),
             Self::Contract(word) => write!(f, "{CONTRACT} {word}"),
             Self::Step { word, name } => write!(f, "{word} {name}"),
@@ -172,6 +213,7 @@ impl FromStr for Need {
         let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let rest = rest.trim();
         let is_step = NAMED.iter().any(|kind| kind.word() == word);
+        let is_fault = Choice::fault_words().any(|fault| fault == word);
         match word {
             REORDER if rest.is_empty() => Ok(Self::Reorder),
             CONTRACT if HARSH_DISKS.iter().any(|(harsh, _)| *harsh == rest) => {
@@ -190,12 +232,13 @@ impl FromStr for Need {
             _ if is_step && !rest.is_empty() => {
                 Ok(Self::Step { word: word.to_owned(), name: rest.to_owned() })
             }
-            _ if rest.is_empty() && Choice::fault_words().any(|fault| fault == word) => {
-                Ok(Self::Fault(word.to_owned()))
+            _ if is_fault && rest.is_empty() => Ok(Self::Fault(word.to_owned())),
+            _ if is_fault && let Some((OF, role)) = rest.split_once(char::is_whitespace) => {
+                Ok(Self::FaultOfRole { word: word.to_owned(), role: role.trim().to_owned() })
             }
             _ => Err(format!(
                 "`{text}` is no need; write `deliver KIND`, `timer NAME`, `local NAME`, `request OPERATION`, \
-                 `set NAME=VALUE`, `{CONTRACT} WORD`, `{REORDER}`, or one of {}",
+                 `set NAME=VALUE`, `{CONTRACT} WORD`, `{REORDER}`, `FAULT {OF} ROLE`, or one of {}",
                 Choice::fault_words().collect::<Vec<_>>().join(", ")
             )),
         }
@@ -227,6 +270,7 @@ mod tests {
     fn a_need_is_read_as_it_is_written() {
         let others = [
             "reorder",
+            "kill of worker",
             "contract lies=yes",
             "deliver VoteNo",
             "request add server",
@@ -242,6 +286,7 @@ mod tests {
             "deliver",
             "set",
             "crash n1",
+            "kill of",
             "restart",
             "reorder all",
             "chrash",

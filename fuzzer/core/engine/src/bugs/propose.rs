@@ -9,8 +9,8 @@ use crate::fingerprint::Fingerprint;
 use crate::fit::Script;
 use crate::minimize::Budget;
 use crate::nearby::Nearby;
+use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
-use crate::{Source, tactics_of};
 use misrule_world::{
     Choice, Contract, FaultProfile, Keep, LinkOrder, Rng, Setting, SettingKind, Settings, Tail, Vocabulary,
     Watch,
@@ -66,13 +66,12 @@ impl Neighborhood {
 }
 
 impl Rule {
-    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule.
+    /// The rule for a failure that ends its process. No experiment will ever refute it, so it needs all the
+    /// faults of its schedule, and its harsh disks.
     pub fn untested(case: &Case, contract: Contract, names: &Vocabulary) -> Self {
         let needs = case.choices.iter().filter_map(|choice| Need::of(*choice, names));
-        let faults: BTreeSet<Need> = needs.filter(|need| matches!(need, Need::Fault(_))).collect();
-        // No experiment will ever refute the rule of a failure that ends its process.
-        let ends_process = Source::named(Source::Process.checker(), &case.violation.property).is_some();
-        let harsh = Need::of_contract(contract).filter(|_| ends_process);
+        let faults: BTreeSet<Need> = needs.filter(Need::is_fault).collect();
+        let harsh = Need::of_contract(contract);
         let mut rule = Self { needs: faults.into_iter().chain(harsh).collect(), ..Self::default() };
         rule.cover(&case.violation);
         rule
@@ -106,6 +105,8 @@ impl Bench<'_> {
             let steps: BTreeSet<Need> = steps.filter(Need::is_protocol_step).chain(rule.fails_in).collect();
             if self.is_slow() {
                 rule.fails_in = Vec::new();
+                // A failure in which a thread dies or a server keeps exiting is another bug.
+                rule.details.extend(rule.details.is_empty().then(String::new));
                 rule.unless = self.further(&rule.needs);
             } else {
                 rule.fails_in = steps.into_iter().collect();
@@ -146,9 +147,8 @@ impl Bench<'_> {
             // One try cannot tell whether another request would do as well. But a rule without any need would
             // excuse every failure of its property.
             needs.retain(|need| !need.is_protocol_step());
-            let (mut faults, mut requests): (Vec<_>, Vec<_>) =
-                needs.into_iter().partition(|need| matches!(need, Need::Fault(_)));
-            faults.retain(|need| !self.fails_without(case, need, 1));
+            let (faults, mut requests): (Vec<_>, Vec<_>) = needs.into_iter().partition(Need::is_fault);
+            let faults = self.needed_faults(case, &faults);
             requests.retain(|need| faults.is_empty() && !self.fails_without(case, need, 1));
             return [faults, requests].concat();
         }
@@ -159,18 +159,32 @@ impl Bench<'_> {
         needs.into_iter().map(|need| self.widened(case, need)).collect()
     }
 
+    /// Those of the faults without which the case passes. If a kind strikes several roles and any of them
+    /// will do, the need has no role.
+    fn needed_faults(&mut self, case: &Case, faults: &[Need]) -> Vec<Need> {
+        let mut needed = Vec::new();
+        for kind in faults.chunk_by(|one, other| one.without_role() == other.without_role()) {
+            let before = needed.len();
+            needed.extend(kind.iter().filter(|need| !self.fails_without(case, need, 1)).cloned());
+            let any = kind[0].without_role();
+            if needed.len() == before && kind.len() > 1 && !self.fails_without(case, &any, 1) {
+                needed.push(any);
+            }
+        }
+        needed
+    }
+
     /// The `unless` of a slow target: the kinds of restarts, if the bug needs no fault. Such a target has few
     /// kinds of steps, so a bug of recovery often has all the needs of one that is shallower. Requests would
     /// not do here, since one try seldom finds a substitute for them.
     fn further(&self, needs: &[Need]) -> Vec<Need> {
-        let is_fault = |need: &Need| matches!(need, Need::Fault(_));
-        if needs.iter().any(is_fault) {
+        if needs.iter().any(Need::is_fault) {
             return Vec::new();
         }
         let crash = Choice::Crash { node: 0, keep: Keep::NONE };
         let weaker = weakenings(tactics_of(self.run.enabled()), &[crash]).flatten();
         let restarts = std::iter::once(crash).chain(weaker);
-        restarts.filter_map(|it| Need::of(it, self.run.vocabulary())).filter(is_fault).collect()
+        restarts.filter_map(|it| Need::of(it, &Vocabulary::default())).filter(Need::is_fault).collect()
     }
 
     /// The need for any value of a setting but its default, if the case fails with each of those.

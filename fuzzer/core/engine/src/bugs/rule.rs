@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct Rule {
     /// The names of the properties.
     pub properties: Vec<String>,
-    /// Patterns for the detail of a violation that has one, such as the place of a panic. With none, any
-    /// detail fits.
+    /// Patterns for the detail of a violation, such as the place of a panic. With none, any detail fits.
     pub details: Vec<String>,
     /// What each failure needs.
     pub needs: Vec<Need>,
@@ -35,16 +34,16 @@ pub struct Bug {
 impl Rule {
     /// Whether it names the violation's property and detail.
     pub fn covers(&self, violation: &Violation) -> bool {
-        let is_any = violation.detail.is_empty() || self.details.is_empty();
+        // The details may be meant for another of its properties.
+        let is_any = self.details.is_empty() || violation.detail.is_empty() && self.properties.len() > 1;
         self.properties.contains(&violation.property) && (is_any || self.has_detail(violation))
     }
 
-    /// Whether a pattern fits the detail, alone or with the message that follows it.
-    fn has_detail(&self, violation: &Violation) -> bool {
-        let whole = violation.message.find(&violation.detail).map(|at| &violation.message[at..]);
-        self.details
-            .iter()
-            .any(|it| fits(it, &violation.detail) || whole.is_some_and(|whole| fits(it, whole)))
+    /// Whether a pattern fits the detail, or the message from the detail on. If the message lacks the detail,
+    /// its first line counts.
+    fn has_detail(&self, Violation { detail, message, .. }: &Violation) -> bool {
+        let whole = message.find(detail).map(|at| &message[at..]).or_else(|| message.lines().next());
+        self.details.iter().any(|it| fits(it, detail) || whole.is_some_and(|whole| fits(it, whole)))
     }
 
     /// Whether an execution has all the needs, and fails in a fitting step. It may still fail without a need.
@@ -55,7 +54,7 @@ impl Rule {
 
     /// Whether an execution has a fault that marks another bug, if its failure needs that.
     pub fn has_further_fault(&self, names: &Vocabulary, choices: &[Choice]) -> bool {
-        let mut faults = self.unless.iter().filter(|need| matches!(need, Need::Fault(_)));
+        let mut faults = self.unless.iter().filter(|need| need.is_fault());
         faults.any(|need| choices.iter().any(|choice| need.is_met_by(*choice, names)))
     }
 
@@ -70,7 +69,7 @@ impl Rule {
         if !self.properties.contains(&violation.property) {
             self.properties.push(violation.property.clone());
         }
-        if !violation.detail.is_empty() && !self.has_detail(violation) {
+        if !self.covers(violation) || !violation.detail.is_empty() && !self.has_detail(violation) {
             self.details.push(pattern_of(violation));
         }
     }
@@ -124,6 +123,17 @@ mod tests {
         assert_eq!(rule.details, ["src/log.rs:*: entry*", unwraps]);
         assert!(rule.covers(&panic(14, "entry 9 is gone")));
         assert!(!rule.covers(&panic(40, "assertion failed: is_leader")));
+    }
+
+    #[test]
+    fn a_rule_for_the_exception_of_one_role_covers_no_other_failure_of_its_property() {
+        let mut rule = Rule::default();
+        rule.cover(&violation("writes-survive", "worker: KeyError in run"));
+        for other in ["api: KeyError in run", "worker: OSError in run", ""] {
+            assert!(!rule.covers(&violation("writes-survive", other)), "{other}");
+        }
+        rule.cover(&violation("writes-survive", ""));
+        assert!(rule.covers(&violation("writes-survive", "")));
     }
 
     #[test]

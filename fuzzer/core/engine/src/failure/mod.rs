@@ -48,8 +48,7 @@ pub struct Failure {
     pub settings_needed: Option<Vec<String>>,
     /// Whether the failure needs every one of the minimized choices.
     pub minimal: bool,
-    /// What tells it from other failures with its fingerprint. `None` unless it is minimal and replays
-    /// exactly.
+    /// What tells it from other failures with its fingerprint. `None` unless it is minimal.
     pub profile: Option<Profile>,
     /// Executions that minimizing took.
     pub executions_minimize: u64,
@@ -243,6 +242,8 @@ impl Failure {
             failure.captured_minimized = Some(capture);
         }
         (failure.class, failure.evidence) = classify(run, seed, &failure.violation, &failure.minimized);
+        failure.profile =
+            failure.minimal.then(|| Profile::of(run, seed, failure.fingerprint, &failure.minimized));
         failure
     }
 

@@ -3,11 +3,11 @@
 //! Minimized schedules of one bug differ too: one has a heartbeat where another has a request. So the kinds
 //! need only be mostly the same, and requests count as alike if one can replace the other.
 
-use crate::bugs::name_of;
+use crate::bugs::{Need, name_of};
 use crate::draw::clients::with_operation;
+use crate::examination_of;
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
-use crate::minimize::item::faults;
 use crate::watch::watches;
 use misrule_world::{Choice, Run, Vocabulary};
 use serde::{Deserialize, Serialize};
@@ -35,8 +35,7 @@ type Kinds = BTreeSet<Kind>;
 /// The kinds of faults and other steps that a failing schedule needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
-    /// A bit for each kind of fault.
-    faults: u32,
+    faults: BTreeSet<Need>,
     /// The kinds in the schedule, and in its variants that still fail with other operations.
     variants: BTreeSet<Kinds>,
 }
@@ -44,12 +43,19 @@ pub struct Profile {
 impl Profile {
     /// The profile of `choices`, which fail with `fingerprint` on `run`.
     pub fn of(run: &mut dyn Run, seed: u64, fingerprint: Fingerprint, choices: &[Choice]) -> Self {
+        let faults = Need::of_faults(choices, run.vocabulary());
+        // Other requests and waits would mostly do as well, and it costs too much to try them.
+        if examination_of(run).captures_failures {
+            return Self { faults, variants: [Kinds::new()].into() };
+        }
         let others = with_other_operations(run, seed, fingerprint, choices);
         let all = others.iter().map(Vec::as_slice).chain([choices]);
-        Self {
-            faults: faults(choices.iter().copied()),
-            variants: all.map(|choices| kinds(run.vocabulary(), choices)).collect(),
-        }
+        Self { faults, variants: all.map(|choices| kinds(run.vocabulary(), choices)).collect() }
+    }
+
+    /// The faults that the schedule needs.
+    pub fn faults(&self) -> &BTreeSet<Need> {
+        &self.faults
     }
 
     /// Whether both schedules probably show one bug, given that they fail with one fingerprint.

@@ -26,6 +26,10 @@ impl Driver<'_> {
                 }
                 Direction::Progressed => return Stop::Progressed,
                 Direction::Stalled(time) => return self.stalled(self.stall_for(&time)),
+                Direction::StalledBy { time, detail, remark } => {
+                    let stall = self.stall_for(&time);
+                    return self.stalled(Violation { detail, message: stall.message + &remark, ..stall });
+                }
                 Direction::Failed(stall) if stall.detail == EVENTUALLY => return self.stalled(stall),
                 Direction::Failed(violation) => return Stop::Failed(violation),
                 _ => return Stop::Inconclusive,

@@ -102,6 +102,9 @@ pub(crate) fn fingerprint_of(end: &Direction) -> Option<Fingerprint> {
     match end {
         Direction::Failed(violation) => Some(Fingerprint::of(violation)),
         Direction::Stalled(_) => Some(Fingerprint::of(&stall(String::new()))),
+        Direction::StalledBy { detail, .. } => {
+            Some(Fingerprint::of(&Violation { detail: detail.clone(), ..stall(String::new()) }))
+        }
         _ => None,
     }
 }

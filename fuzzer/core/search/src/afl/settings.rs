@@ -34,8 +34,8 @@ pub(crate) struct Settings {
     pub(crate) numbers: &'static Numbers,
     /// Set if snapshots are copies of processes.
     pub(crate) copier: Option<&'static dyn Copier>,
-    /// Whether no failure but the first with each fingerprint is confirmed, examined or saved. That pays only
-    /// where confirming one means to boot processes.
+    /// Whether only the first failure with each fingerprint and its outliers are confirmed, examined or
+    /// saved. That pays only where confirming one means to boot processes.
     pub(crate) only_counts_repeats: bool,
     pub(crate) has_scenario: bool,
     pub(crate) recovery: RecoveryWhen,
@@ -82,7 +82,7 @@ impl Settings {
             numbers: tactics.numbers(),
             copier: tactics.copier(),
             only_counts_repeats: tactics.copier().is_some()
-                && !campaign.tells_bugs_apart()
+                && (!campaign.tells_bugs_apart() || !target.capabilities().replays_exactly)
                 && !campaign.has_excuses(),
             has_scenario: target.watched().is_some(),
             recovery: options.recovery,

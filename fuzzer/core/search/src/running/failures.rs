@@ -4,7 +4,7 @@ use super::TaskRunner;
 use crate::found::Found;
 use crate::outline::Outline;
 use crate::summary::Summary;
-use misrule_engine::bugs::weakenings;
+use misrule_engine::bugs::{Need, weakenings};
 use misrule_engine::{Capture, Fingerprint, tactics_of};
 use misrule_world::{Choice, Violation};
 
@@ -50,7 +50,10 @@ impl TaskRunner<'_> {
         is_new: bool,
         captured: Option<Capture>,
     ) {
-        let found = Found { captured, ..self.last_as_found(violation, choices) };
+        self.add_found(Found { captured, ..self.last_as_found(violation, choices) }, is_new);
+    }
+
+    pub(super) fn add_found(&mut self, found: Found, is_new: bool) {
         self.observer.failed(&found);
         self.counted += usize::from(is_new && self.campaign.ends_with(&found));
         self.result.found.push(found);
@@ -96,14 +99,22 @@ impl TaskRunner<'_> {
             return None;
         }
         let choices = observed.choices();
-        let outline = Outline::of(&choices);
+        let outline = if self.campaign.target.capabilities().replays_exactly {
+            Outline::of(&choices)
+        } else {
+            // A loss of power also shows the bugs that need a kill.
+            let run = self.fuzz.run();
+            let all: Vec<_> =
+                weakenings(tactics_of(run.enabled()), &choices).flatten().chain(choices.clone()).collect();
+            Outline::of_faults(Need::of_faults(&all, run.vocabulary()))
+        };
         let is_new = self.outlines.add(fingerprint, &outline);
         is_new.then(|| self.last_as_found(violation.clone(), choices).into_outlier(outline))
     }
 
-    fn last_as_found(&self, violation: Violation, choices: Vec<Choice>) -> Found {
+    pub(super) fn last_as_found(&self, violation: Violation, choices: Vec<Choice>) -> Found {
         let Summary { executions, steps, .. } = self.result.summary;
-        // An entry of the regression corpus counts no execution, and has its seed in its header.
+        // An entry of the regression corpus counts no execution.
         let seed = (self.progress.executions > 0).then(|| self.fuzz.observed().draws);
         let combination = self.fuzz.observed().combination;
         let lacks_need = self.lacks_need(&violation, &choices);

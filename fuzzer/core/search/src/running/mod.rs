@@ -7,6 +7,7 @@ use crate::afl::{Focus, FuzzLoop, Seen, Settings, Start};
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, SpecCache, SpecSampler};
+use crate::found::Found;
 use crate::kept::KeptExecution;
 use crate::measuring::Measuring;
 use crate::outline::Outlines;
@@ -77,14 +78,13 @@ fn unless_error(violation: &Violation) -> Result<(), CampaignError> {
     error_of(violation).map_or(Ok(()), |text| Err(CampaignError::Mapping(text.to_owned())))
 }
 
-/// Describes an entry's expectation, unless the replay met it. `shown` is the fingerprint of the replay's
-/// failure.
-fn unmet(expect: &Expectation, shown: Option<&str>) -> Option<String> {
-    match expect {
+/// Describes an entry's expectation, unless a replay with this failure meets it.
+fn unmet(entry: &Entry, shown: Option<&Violation>) -> Option<String> {
+    match &entry.expect {
         Expectation::None => None,
         Expectation::Pass => shown.is_some().then(|| "that it passes".to_owned()),
         Expectation::Fail { property, fingerprint } => {
-            (shown != Some(fingerprint.as_str())).then(|| format!("{property} ({fingerprint})"))
+            shown.is_none_or(|it| !entry.records(it)).then(|| format!("{property} ({fingerprint})"))
         }
     }
 }
@@ -220,15 +220,20 @@ impl TaskRunner<'_> {
             Expectation::Fail { fingerprint, .. } => Some(fingerprint.as_str()),
             Expectation::None | Expectation::Pass => None,
         };
-        let replay = replay_recorded(&mut *run, entry.seed, &entry.schedule, recorded, false, &mut |_, _| {});
+        let mut replay_of = |seed, schedule| {
+            (seed, schedule, replay_recorded(&mut *run, seed, schedule, recorded, false, &mut |_, _| {}))
+        };
+        let before_fix = entry.before_fix.as_ref().map(|(seed, schedule)| replay_of(*seed, schedule));
+        let (seed, schedule, replay) = before_fix
+            .filter(|(.., replay)| replay.violation.is_some())
+            .unwrap_or_else(|| replay_of(entry.seed, &entry.schedule));
         if self.is_cut() {
             return Ok(());
         }
         if let Some(violation) = &replay.violation {
             unless_error(violation)?;
         }
-        let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
-        let expected = unmet(&entry.expect, shown.as_deref());
+        let expected = unmet(entry, replay.violation.as_ref());
         if expected.is_some() && replay.violation.is_none() {
             self.result.summary.gone.insert(entry.name.clone());
         }
@@ -241,10 +246,10 @@ impl TaskRunner<'_> {
             let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
             // The schedule does not list the choices of its tail, so report those that ran.
-            let has_tail = entry.schedule.tail.is_some();
-            let choices = if has_tail { &replay.choices } else { &entry.schedule.choices };
+            let choices = if schedule.tail.is_some() { &replay.choices } else { &schedule.choices };
             self.count(Fingerprint::of(&violation));
-            self.found(violation, choices.clone(), true, None);
+            let found = Found { seed: Some(seed), ..self.last_as_found(violation, choices.clone()) };
+            self.add_found(found, true);
         }
         // A recovery adds no coverage, so its choice is left out.
         let choices = &replay.choices[..replay.steps() as usize];
@@ -263,7 +268,7 @@ impl TaskRunner<'_> {
             let has_run = self.fuzz.feed(
                 choices,
                 combination,
-                target.capabilities().starts_programs.then_some(entry.seed),
+                target.capabilities().starts_programs.then_some(seed),
             )?;
             // Branches from the entry's states do not match again the stages that it has matched.
             if !self.is_cut() && has_run {

@@ -48,10 +48,12 @@ impl Earlier {
         match minimized {
             Some(failure) if failure.minimal || failure.is_excused() => {
                 self.steps_excusing += failure.steps_excusing;
-                let outline = Outline::of(&failure.minimized);
+                let outline = Outline::of_failure(failure);
                 // Otherwise outliers that all minimize to one schedule could use up the limit.
                 self.outlines.extend(found.outlier.is_some().then(|| outline.ending_like(&found.choices)));
                 self.outlines.push(outline);
+                // An excused failure of processes is not minimized, and explains those with all its faults.
+                self.outlines.extend(found.outlier.clone().filter(|_| failure.is_excused()));
             }
             // It may have used up its whole budget, and so might the next outlier.
             Some(_) if found.outlier.is_some() => self.outliers = OUTLIERS_MAX,

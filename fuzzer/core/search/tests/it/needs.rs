@@ -48,6 +48,8 @@ fn a_kept_failure_hides_no_other_bug_with_its_fingerprint() {
             property: "serves".to_owned(),
             fingerprint: failure.fingerprint.to_string(),
         },
+        has_outdated_fingerprint: false,
+        before_fix: None,
         target: None,
     };
     let entries: Vec<Entry> = both.iter().map(kept).collect();

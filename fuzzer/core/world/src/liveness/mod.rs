@@ -246,6 +246,16 @@ pub enum Direction {
     Progressed,
     /// The end: the core has stalled. The text says for how long, as in `12 s`.
     Stalled(String),
+    /// Like [`Stalled`](Self::Stalled), where the nodes have left evidence.
+    #[doc(hidden)]
+    StalledBy {
+        /// For how long.
+        time: String,
+        /// The detail of the violation.
+        detail: String,
+        /// The end of its message.
+        remark: String,
+    },
     /// The end: another property is broken.
     Failed(Violation),
     /// The end: neither a pass nor a failure.

@@ -20,6 +20,8 @@ const NAPS_IN_ALL: u32 = 128;
 const SLEEP_MAX: Duration = Duration::from_hours(1);
 /// The same for a server, whose schedule may wait for hours.
 const SERVER_SLEEP_MAX: Duration = Duration::from_hours(24 * 365);
+/// A timer that is further away is no reason to wait.
+const LAST_DUE_MAX: Duration = Duration::from_hours(24 * 31);
 /// After this many calls, a thread yields to the others.
 const TURN: u32 = 64;
 /// A thread that makes `CALLS_MAX.0` calls in one step is paused. If it polls, each consecutive pause halves
@@ -88,6 +90,7 @@ impl Tracer {
             calls: self.findings.journal.as_mut().map_or_default(take),
             sources: self.findings.sources.as_mut().map_or_default(|sources| take(&mut sources.new)),
             due: self.due(),
+            last_due: self.timers().filter(|due| *due <= self.clock.now() + LAST_DUE_MAX).max(),
             probed: self.breakpoints.end_step(),
             has_input: self.streams.has_input(),
             threads: self.tasks.threads.len(),
@@ -100,6 +103,11 @@ impl Tracer {
     }
 
     fn due(&self) -> Option<Duration> {
+        self.timers().min()
+    }
+
+    /// The times at which a thread or an alarm is due.
+    fn timers(&self) -> impl Iterator<Item = Duration> {
         let never = self.clock.now() + if self.server.is_some() { SERVER_SLEEP_MAX } else { SLEEP_MAX };
         self.tasks
             .threads
@@ -107,8 +115,7 @@ impl Tracer {
             .filter_map(Thread::due)
             .chain(self.next_alarm())
             .chain(self.breakpoints.due(self.clock.now()))
-            .min()
-            .filter(|due| *due < never)
+            .filter(move |due| *due < never)
     }
 
     fn run(&mut self, step: Step) -> io::Result<Option<End>> {

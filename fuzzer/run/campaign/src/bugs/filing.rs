@@ -108,7 +108,7 @@ impl Filing {
         let unexcused = case.as_ref().filter(|_| excuse.bug().is_none());
         let proposal = match unexcused {
             Some(case) => Some(Proposal::of(loaded, case, depth)),
-            None if case.is_none() => Proposal::untested(loaded),
+            None if loaded.ends_process() => Proposal::untested(loaded),
             None => None,
         };
         let mut bug = self.take_bug(&mut all, excuse.bug().unwrap_or(&self.bug))?;
@@ -207,7 +207,8 @@ impl Proposal {
         Self { rules, failing_neighbors }
     }
 
-    /// The rule for a schedule that cannot be replayed here, from its text alone.
+    /// The rule for a schedule that ends its process, from its text alone. Any other failure that cannot be
+    /// tested gets no rule, since that could only be a guess.
     fn untested(loaded: &Loaded<'_>) -> Option<Self> {
         let Expectation::Fail { property, .. } = &loaded.file.header.expect else { return None };
         let case = Case::new(Violation::new("", property.clone(), ""), loaded.file.schedule.choices.clone());

@@ -162,6 +162,8 @@ pub(crate) fn entries(corpus: &[Loaded<'_>], deadline: &Deadline) -> Vec<Entry> 
         seed: loaded.file.header.seed,
         schedule: loaded.file.schedule.clone(),
         expect: loaded.file.header.expect.clone(),
+        has_outdated_fingerprint: loaded.origin.has_outdated_fingerprint,
+        before_fix: loaded.before_fix.clone().map(|it| (it.seed, it.schedule)),
         target: Some(deadline.wrap_target(&loaded.attached)),
     };
     corpus.iter().map(entry).collect()
@@ -169,9 +171,12 @@ pub(crate) fn entries(corpus: &[Loaded<'_>], deadline: &Deadline) -> Vec<Entry> 
 
 /// A hash of all that the replays of these schedules, and the excuses of these bugs, depend on.
 pub(crate) fn hash(corpus: &[Loaded<'_>], bugs: &[Bug]) -> u64 {
-    let one = |Loaded { path, setup, file, spec, .. }: &Loaded<'_>| {
+    let one = |Loaded { path, setup, file, spec, before_fix, .. }: &Loaded<'_>| {
         let spec = spec.as_ref().map(|spec| (spec.hash(), spec.is_only()));
-        format!("{:?}", (path, setup, file.header.seed, &file.schedule, &file.header.expect, spec))
+        format!(
+            "{:?}",
+            (path, setup, file.header.seed, &file.schedule, &file.header.expect, spec, before_fix)
+        )
     };
     let bugs = bugs.iter().map(|bug| format!("{bug:?}"));
     stable_hash(&corpus.iter().map(one).chain(bugs).collect::<Vec<_>>())

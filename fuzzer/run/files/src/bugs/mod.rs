@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 const ENDING: &str = ".bug.toml";
 
 /// The number of the format.
-const FORMAT: i64 = 1;
+const FORMAT: i64 = 2;
 
 /// Whether a bug is still in the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -210,6 +210,10 @@ impl BugFile {
         if self.rules.contains(rule) {
             return Ok(());
         }
+        // An earlier rule stays as it is written, and gets a copy if it meant something else.
+        let earlier = self.rules.clone();
+        self.set("format", &FORMAT.to_string())?;
+        earlier.iter().try_for_each(|rule| self.add_rule(rule))?;
         let mut added = format!("\n\n[[excuse]]\nproperties = {}\n", list(&rule.properties));
         if !rule.details.is_empty() {
             let _ = writeln!(added, "details = {}", list(&rule.details));

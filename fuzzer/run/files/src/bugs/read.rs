@@ -1,6 +1,7 @@
 //! Parses the file of a bug.
 
 use super::{BugFile, FORMAT, State, name_in};
+use crate::migrate;
 use misrule_engine::bugs::{NEIGHBORS, Need, Rule};
 use misrule_host::exit::Error;
 use misrule_host::toml_file::{self, Source, Value};
@@ -69,9 +70,9 @@ pub(super) fn parse(path: &Path, text: String) -> Result<BugFile, Error> {
     let whole = source.parse_as_value()?;
     // A later format may have other keys, so its number is checked first.
     if let Some(format) = whole.get_ref().get("format")
-        && toml_file::scalar(format.get_ref()) != Some(FORMAT.to_string())
+        && !(1..=FORMAT).any(|known| toml_file::scalar(format.get_ref()) == Some(known.to_string()))
     {
-        return Err(source.error(&format.span(), &format!("this build reads only `format = {FORMAT}`")));
+        return Err(source.error(&format.span(), &format!("this build reads only formats up to {FORMAT}")));
     }
     let table = Table::new(source, &whole, &KEYS)?;
     table.require("format")?;
@@ -122,7 +123,8 @@ fn rules(file: &Table<'_>) -> Result<Vec<Rule>, Error> {
     let Some(value) = file.get("excuse") else { return Ok(Vec::new()) };
     let wrong = || file.source.error(&value.span(), "write each rule below a line [[excuse]]");
     let tables = value.get_ref().as_array().ok_or_else(wrong)?;
-    tables.iter().map(|value| rule(&Table::new(file.source, value, &RULE_KEYS)?)).collect()
+    let today = if file.text("format")? == "1" { migrate::rule_of_format_1 } else { std::convert::identity };
+    tables.iter().map(|value| rule(&Table::new(file.source, value, &RULE_KEYS)?).map(today)).collect()
 }
 
 fn rule(table: &Table<'_>) -> Result<Rule, Error> {

@@ -49,9 +49,20 @@ fn an_edit_keeps_comments_and_line_ends() {
 }
 
 #[test]
+fn a_rule_of_format_1_for_an_exit_keeps_its_meaning_when_the_file_gets_another() {
+    let exit = "[\"node-runs\"]\ndetails = [\"index range\"]";
+    let mut bug = read(&FILE.replace("[\"agreement\"]", exit)).unwrap();
+    let old = bug.rules[0].clone();
+    assert_eq!(old.details, ["*index*range*"]);
+    let new = Rule { details: vec!["no slot".to_owned()], ..old.clone() };
+    bug.add_rule(&new).unwrap();
+    assert!(bug.text.starts_with("format = 2\n") && bug.rules.ends_with(&[old, new]), "{}", bug.text);
+}
+
+#[test]
 fn a_mistake_has_its_position() {
     for (old, new, error) in [
-        ("format = 1", "format = 2\nfuture = 1", "a.bug.toml:1:10: this build reads only"),
+        ("format = 1", "format = 3\nfuture = 1", "a.bug.toml:1:10: this build reads only"),
         ("\"open\"", "\"closed\"", "a.bug.toml:2:9: `state` is"),
         ("a.schedule", "../a.schedule", "a.bug.toml:3:14: `../a.schedule` is not"),
         ("[[excuse]]", "[excuse]", "a.bug.toml:5:1: write each rule"),

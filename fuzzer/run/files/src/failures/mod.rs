@@ -30,7 +30,9 @@ use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Style};
 use misrule_search::Found;
-use misrule_world::{Choice, Expectation, Run, Schedule, Setup, Target, Violation, Vocabulary, histories};
+use misrule_world::{
+    Choice, Expectation, Header, Run, Schedule, Setup, Target, Violation, Vocabulary, histories,
+};
 use record::RECORD;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -396,7 +398,12 @@ impl Saver<'_> {
 
     fn origin(&self, violation: &Violation) -> Result<Origin<'_>, Error> {
         if let Some(Loaded { attached, setup, spec, file, .. }) = self.recorded(violation) {
-            return Ok(Origin::new(attached, setup, spec.as_ref(), file.header.clone()));
+            return Ok(Origin::new(
+                attached,
+                setup,
+                spec.as_ref(),
+                Header { seed: self.seed, ..file.header.clone() },
+            ));
         }
         self.own_origin(schedules::expects(&violation.property, Fingerprint::of(violation)))
     }

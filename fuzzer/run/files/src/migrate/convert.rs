@@ -32,11 +32,14 @@ pub(crate) struct Converted {
 
 /// What a schedule's release means for its replay, and the changes that converting it has made.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each comes from another change of the format")]
 pub struct Origin {
     /// Whether it named messages by position.
     pub had_positions: bool,
     /// Whether it was recorded on the simulated machine of an earlier release, and so has no trace hash.
     pub is_of_earlier_machine: bool,
+    /// Whether any failure of the recorded property counts as the recorded one.
+    pub has_outdated_fingerprint: bool,
     /// Whether its implied settings make the target behave like the version that it names.
     pub implies_version: bool,
     /// Its trace hash, if that may have another definition than today's.
@@ -86,6 +89,7 @@ pub(crate) fn convert(
     let origin = Origin {
         had_positions: dialect == Dialect::Positions,
         is_of_earlier_machine: stored.is_of_earlier_machine,
+        has_outdated_fingerprint: stored.has_outdated_fingerprint,
         implies_version: names::is_first_of_processes(target, recorded),
         trace_hash: None,
         unnamed: Vec::new(),

@@ -1,7 +1,7 @@
 //! The settings of stored schedules and bugs, as they are today.
 
 use super::server_faults;
-use misrule_engine::bugs::Need;
+use misrule_engine::bugs::{Need, Rule};
 use misrule_host::migrate::spells;
 use misrule_world::{Header, Target};
 
@@ -37,6 +37,26 @@ pub fn needs(target: &Target, stored: &[Need], exists: impl Fn(&Need) -> bool) -
         other => Some(other.clone()),
     };
     stored.iter().filter_map(today).collect()
+}
+
+/// A bug's rule as it is today. Format 1 knew a server's exit by a few plain words of its headline.
+pub(crate) fn rule_of_format_1(mut rule: Rule) -> Rule {
+    let is_of_exits = rule.properties.iter().any(|name| name == "node-runs");
+    let is_plain = |it: &str| !it.is_empty() && it.chars().all(|it| it.is_ascii_alphabetic() || it == ' ');
+    for words in rule.details.iter_mut().filter(|detail| is_of_exits && is_plain(detail)) {
+        *words = format!("*{}*", words.replace(' ', "*"));
+    }
+    rule
+}
+
+/// Whether the earlier releases recorded a failure of this property without the evidence that its fingerprint
+/// has today, so that only the property can be compared.
+pub(super) fn has_gained_evidence(target: &Target, property: &str) -> bool {
+    let is_of_checker = || target.properties.iter().all(|(name, _)| *name != property);
+    ["node-runs", "node-starts"].contains(&property) && target.capabilities().starts_programs
+        || target.is_of_servers()
+            && (["recovers-after-heal", "tests-pass", "writes-survive"].contains(&property)
+                || is_of_checker())
 }
 
 /// Whether a header names the first version of a target with processes, which its [`implied_settings`] bring

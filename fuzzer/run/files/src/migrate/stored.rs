@@ -5,11 +5,14 @@
 
 use super::{names, server_faults};
 use misrule_world::text::{Body, FORMAT, ParseError, parse_header, utf8};
-use misrule_world::{Header, Target};
+use misrule_world::{Expectation, Header, Target};
 
 /// The first format whose schedules were recorded on today's simulated machine. An earlier machine gave the
 /// same steps another trace, so the trace hashes and digests of earlier formats say nothing about the target.
 const FIRST_ON_THIS_MACHINE: u64 = 7;
+
+/// What a migrated schedule says until a replay has given its failure today's fingerprint.
+const OUTDATED: &str = "the fingerprint has no evidence";
 
 /// The text of a schedule of any format, whose header has been read.
 #[derive(Clone, Debug)]
@@ -22,6 +25,8 @@ pub struct Stored {
     pub(super) has_early_word: bool,
     /// Whether it was recorded on the simulated machine of an earlier release.
     pub(crate) is_of_earlier_machine: bool,
+    /// Whether it records a failure that may have another fingerprint today.
+    pub has_outdated_fingerprint: bool,
 }
 
 impl Stored {
@@ -34,7 +39,15 @@ impl Stored {
         });
         let (header, body) = parse_header(&text)?;
         let format = body.format();
-        Ok(Self { header, format, has_early_word: text != written, is_of_earlier_machine: false, text })
+        let has_early_word = text != written;
+        Ok(Self {
+            header,
+            format,
+            has_early_word,
+            is_of_earlier_machine: false,
+            has_outdated_fingerprint: false,
+            text,
+        })
     }
 
     /// The schedule as this build of its target understands it.
@@ -63,7 +76,16 @@ impl Stored {
         // `migrate` runs no programs, so it leaves a schedule without a hash of this machine.
         let is_trace = |line: &str| replaced_line(line).is_some_and(|line| begins_with(line, "trace"));
         let awaits_hash = has_machine && header.trace_hash.is_none() && text.lines().any(is_trace);
-        Ok(Self { header, text, is_of_earlier_machine: is_earlier || awaits_hash, ..self })
+        let is_old = is_earlier || text.lines().any(marks_outdated);
+        let has_outdated_fingerprint = matches!(&header.expect, Expectation::Fail { property, .. }
+            if names::has_gained_evidence(target, property) && is_old);
+        Ok(Self {
+            header,
+            text,
+            is_of_earlier_machine: is_earlier || awaits_hash,
+            has_outdated_fingerprint,
+            ..self
+        })
     }
 
     /// The whole text.
@@ -96,7 +118,13 @@ impl Stored {
             begins_with(line, "misrule")
                 .then(|| line.replacen(&self.format.to_string(), &FORMAT.to_string(), 1))
         };
-        (!self.may_have_positions()).then(|| edited(&self.text, numbered))
+        let mut text = edited(&self.text, numbered);
+        if self.has_outdated_fingerprint && !self.is_current() {
+            let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
+            let gap = if text.ends_with('\n') { "" } else { line_end };
+            text = [&text, gap, &comment(self.format, OUTDATED), line_end].concat();
+        }
+        (!self.may_have_positions()).then_some(text)
     }
 }
 
@@ -109,6 +137,11 @@ pub(super) fn comment(format: u64, line: &str) -> String {
 pub fn replaced_line(comment: &str) -> Option<&str> {
     let (format, line) = comment.trim().strip_prefix("# format ")?.split_once(": ")?;
     format.parse::<u64>().is_ok().then_some(line)
+}
+
+/// Whether a comment says that the schedule's fingerprint is outdated.
+pub(crate) fn marks_outdated(comment: &str) -> bool {
+    replaced_line(comment) == Some(OUTDATED)
 }
 
 fn begins_with(line: &str, keyword: &str) -> bool {

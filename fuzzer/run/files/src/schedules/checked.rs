@@ -1,10 +1,10 @@
 //! Replays a schedule, and compares the outcome with what its header expects.
 
-use super::Loaded;
+use super::{BeforeFix, Loaded};
 use crate::spec;
 use misrule_engine::{RecoveryEnd, Replay, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
-use misrule_world::{Expectation, text};
+use misrule_world::{Expectation, Schedule, text};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
@@ -92,6 +92,7 @@ fn could_not_decide(checker: &str) -> String {
 impl Loaded<'_> {
     /// Replays the schedule, and compares the result with the header.
     pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
+        self.take_failing_steps();
         // The failure that is recorded must not hide a refusal of a specification that was asked for.
         let is_spec_new = self.spec.is_some() && self.recorded.is_none();
         let seed = self.file.header.seed;
@@ -99,8 +100,22 @@ impl Loaded<'_> {
         let before = self.given_up();
         let replay =
             replay_recorded(&mut *self.run, seed, &self.file.schedule, wanted.as_deref(), keep, each);
+        replay.violation.iter().for_each(|violation| self.recognize(violation));
         let gave_up = self.given_up().into_iter().find(|count| count.1 > 0 && !before.contains(count));
         self.inspect(replay, gave_up.as_ref().map(|(why, _)| why.as_str()))
+    }
+
+    /// Puts the steps from before the fix in place of a guard's own, if they fail again.
+    fn take_failing_steps(&mut self) {
+        let Some(BeforeFix { seed, schedule }) = self.before_fix.take() else { return };
+        let replay = replay_recorded(&mut *self.run, seed, &schedule, None, false, &mut |_, _| {});
+        if replay.violation.is_some() {
+            let file = &mut self.file;
+            file.schedule = Schedule { choices: replay.choices, tail: None };
+            (file.header.seed, file.header.trace_hash) = (seed, None);
+            file.comments.retain(|comment| comment.after == 0);
+            file.lines.clear();
+        }
     }
 
     /// A warning if a checker has given up in a replay, and left the rest of it unchecked.

@@ -1,5 +1,6 @@
 //! Reads and prints schedule files.
 
+mod before_fix;
 mod checked;
 mod positions;
 
@@ -19,12 +20,14 @@ use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use misrule_world::text::{self, SpecLines};
 use misrule_world::{
-    Choice, Comment, Expectation, Header, Run, Schedule, ScheduleFile, Setup, Target, Vocabulary, whole_core,
+    Choice, Comment, Expectation, Header, Run, Schedule, ScheduleFile, Setup, Target, Violation, Vocabulary,
+    whole_core,
 };
 use positions::{Positions, Replaced};
 use std::cell::Cell;
 use std::path::Path;
 
+pub use before_fix::BeforeFix;
 pub use checked::{Checked, Verdict};
 
 /// A schedule that was read, with its target opened as the header says.
@@ -47,6 +50,8 @@ pub struct Loaded<'a> {
     pub file: ScheduleFile,
     /// What the release that wrote the file means for it.
     pub origin: Origin,
+    /// The steps with which a guard once failed. The first replay takes them.
+    pub before_fix: Option<BeforeFix>,
     /// The former defaults that the file implies by not stating them.
     implied: Vec<(String, String)>,
     /// A hash of the file's text as it was last read or written.
@@ -148,6 +153,7 @@ pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a
     loaded.file = file;
     loaded.on_disk.set(stable_hash(&bytes.as_slice()));
     loaded.origin.is_of_earlier_machine = stored.is_of_earlier_machine;
+    loaded.origin.has_outdated_fingerprint = stored.has_outdated_fingerprint;
     Ok((loaded, written))
 }
 
@@ -269,7 +275,21 @@ fn parse_with<'a>(
         file.header.trace_hash = None;
     }
     let on_disk = Cell::new(stable_hash(&bytes));
-    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin, implied, on_disk })
+    let before_fix = BeforeFix::recorded(&file, run.vocabulary());
+    Ok(Loaded {
+        path: shown,
+        target,
+        spec,
+        recorded,
+        attached,
+        setup,
+        run,
+        file,
+        origin,
+        before_fix,
+        implied,
+        on_disk,
+    })
 }
 
 impl Loaded<'_> {
@@ -282,6 +302,7 @@ impl Loaded<'_> {
         // The trace hash was recorded with another setup.
         self.file.header.trace_hash = None;
         self.file.header.settings = given;
+        self.before_fix = None;
         let before = self.run.vocabulary().clone();
         self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
         renumber(&mut self.file, &before, self.run.vocabulary()).map_err(|error| {
@@ -351,6 +372,18 @@ impl Loaded<'_> {
         match &self.file.header.expect {
             Expectation::Fail { fingerprint, .. } => Some(fingerprint),
             Expectation::None | Expectation::Pass => None,
+        }
+    }
+
+    /// Gives the header today's fingerprint, if it records this failure by an outdated one.
+    pub fn recognize(&mut self, violation: &Violation) {
+        if let Expectation::Fail { property, fingerprint } = &mut self.file.header.expect
+            && self.origin.has_outdated_fingerprint
+            && *property == violation.property
+        {
+            *fingerprint = Fingerprint::of(violation).to_string();
+            self.origin.has_outdated_fingerprint = false;
+            self.file.comments.retain(|comment| !migrate::marks_outdated(&comment.text));
         }
     }
 

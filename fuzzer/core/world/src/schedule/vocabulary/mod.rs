@@ -43,6 +43,8 @@ pub struct Vocabulary {
     pub asks_once: bool,
     /// How text numbers the nodes.
     pub numbering: Numbering,
+    /// The role of each node, if the nodes are servers of several kinds. Otherwise it is empty.
+    pub roles: Vec<String>,
 }
 
 impl Vocabulary {

@@ -5,7 +5,7 @@ mod junit;
 mod schedule;
 
 pub use junit::junit;
-pub use schedule::{Outcome, Ran, Repairing, Replaces, ServerTest, Tested, scenario_in};
+pub use schedule::{Known, Outcome, Ran, Repairing, Replaces, ServerTest, Tested, scenario_in};
 pub(crate) use schedule::{drop_states, make_guard};
 
 use super::job::Job;

@@ -3,7 +3,7 @@
 use super::Outcome;
 use super::comments::replace_steps;
 use super::states::{States, record_states};
-use misrule_files::schedules::{Checked, Loaded};
+use misrule_files::schedules::{BeforeFix, Checked, Loaded};
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
 use misrule_world::Expectation;
@@ -28,14 +28,16 @@ pub(super) fn guard(
 }
 
 /// Like [`guard`], for a schedule that no longer fails, and whose fix may have made steps impossible. Those
-/// are left out.
+/// are left out, and the file keeps all the failing steps as comments.
 pub(crate) fn make_guard(session: &Session<'_>, path: &Path, loaded: &mut Loaded<'_>) -> (Outcome, String) {
     let checked = loaded.replay(false, &mut |_, _| {});
     let impossible = checked.replay.drift.len();
     if impossible == 0 {
         return guard(session, path, loaded, &checked);
     }
+    let failing = BeforeFix::of(&loaded.file, loaded.run.vocabulary());
     replace_steps(loaded, None, &checked.replay.choices);
+    failing.put(&mut loaded.file, loaded.run.vocabulary());
     let checked = loaded.replay(false, &mut |_, _| {});
     let (outcome, text) = guard(session, path, loaded, &checked);
     (outcome, format!("{text}, without {} that cannot happen any more", counted(impossible as u64, "step")))

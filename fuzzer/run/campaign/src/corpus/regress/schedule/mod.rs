@@ -16,7 +16,7 @@ mod wanted;
 pub(crate) use guard::{drop_states, make_guard};
 pub use repair::Repairing;
 pub use scenario::name_in as scenario_in;
-pub use server::{Ran, Replaces, ServerTest};
+pub use server::{Known, Ran, Replaces, ServerTest};
 
 use guard::guard;
 use misrule_engine::Fingerprint;

@@ -7,7 +7,7 @@ use super::wanted::Wanted;
 use super::{Outcome, ServerTest, Tested, failing, how_to_close, make_guard, scenario_in, test, with_caveat};
 use crate::corpus::coverage::is_valid_request;
 use misrule_engine::{Fingerprint, Script};
-use misrule_files::schedules::{self, Loaded, Verdict};
+use misrule_files::schedules::{self, BeforeFix, Loaded, Verdict};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::files::read;
@@ -179,7 +179,15 @@ impl FileRepair<'_, '_> {
     /// Puts the choices of a repair in place of the file's.
     fn rewrite(&mut self, repair: &Repair, expect: Expectation) {
         let loaded = &mut self.loaded;
+        // Steps with a name that is gone cannot run again.
+        let is_kept = expect == Expectation::Pass
+            && self.written == *loaded.run.vocabulary()
+            && loaded.file.schedule.choices != repair.choices;
+        let failing = is_kept.then(|| BeforeFix::of(&loaded.file, &self.written));
         replace_steps(loaded, Some(&self.written), &repair.choices);
+        if let Some(failing) = failing {
+            failing.put(&mut loaded.file, &self.written);
+        }
         loaded.file.header = schedules::header(loaded.target, &loaded.setup, repair.seed, expect);
     }
 

@@ -194,6 +194,8 @@ impl Staging<'_, '_> {
     fn search(&mut self, plan: &Plan<'_>, known: &[Expectation]) -> Result<misrule_search::Outcome, Error> {
         let ScheduleFile { header, schedule, .. } = &self.loaded.file;
         let start = Entry {
+            has_outdated_fingerprint: false,
+            before_fix: None,
             name: self.loaded.path.clone(),
             setup: self.loaded.setup.clone(),
             seed: header.seed,

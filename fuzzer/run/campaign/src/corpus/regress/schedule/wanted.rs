@@ -14,7 +14,8 @@ const PANICKED: &str = "panicked at ";
 /// The failure that a header records.
 pub(super) struct Wanted {
     property: String,
-    fingerprint: String,
+    /// `None` if it is outdated.
+    fingerprint: Option<String>,
     /// The comments that quote a panic, as `keep` and `fuzz --against` write them.
     quotes: Vec<String>,
     /// The rules of the schedule's bug.
@@ -33,11 +34,13 @@ impl Wanted {
         let beside = bugs::in_directory(session, path.parent().unwrap_or(Path::new(""))).unwrap_or_default();
         let rules =
             beside.into_iter().filter(|bug| bug.lists(&loaded.path)).flat_map(|bug| bug.rules).collect();
+        let fingerprint = (!loaded.origin.has_outdated_fingerprint).then_some(fingerprint);
         Some(Self { property, fingerprint, quotes, rules })
     }
 
     pub(super) fn is(&self, violation: &Violation) -> bool {
-        Fingerprint::of(violation).to_string() == self.fingerprint
+        let is_it = |recorded: &String| Fingerprint::of(violation).to_string() == *recorded;
+        self.fingerprint.as_ref().map_or(violation.property == self.property, is_it)
     }
 
     /// Whether a violation is the recorded panic on another line, which gives it another fingerprint. It must

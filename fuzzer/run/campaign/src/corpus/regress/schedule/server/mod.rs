@@ -12,7 +12,7 @@ use super::comments::replace_steps;
 use super::{Outcome, compare_with_header, failing};
 use misrule_engine::Fingerprint;
 use misrule_files::described::Described;
-use misrule_files::schedules::{self, Loaded};
+use misrule_files::schedules::{self, BeforeFix, Loaded};
 use misrule_host::exit::Error;
 use misrule_host::files::{quoted, write};
 use misrule_host::project::FILE;
@@ -34,12 +34,23 @@ pub struct ServerTest {
     pub project: Option<OsString>,
     /// Its server in `misrule.toml`, or why the one that it names cannot be used.
     pub described: Result<Option<Described>, String>,
-    /// The fingerprints that the corpus records for the same server.
-    pub known: Vec<String>,
+    /// Whether the project describes any server.
+    pub has_servers: bool,
+    /// The failures that the corpus records for the same server.
+    pub known: Known,
     /// How many neighbors to run, if not the usual number.
     pub neighbors: Option<u32>,
     /// Which schedules a passing neighbor may replace if they have drifted.
     pub replaces: Replaces,
+}
+
+/// The failures that schedules record.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Known {
+    /// Their fingerprints.
+    pub fingerprints: Vec<String>,
+    /// The properties of those whose fingerprints are outdated.
+    pub properties: Vec<String>,
 }
 
 /// The schedules that a neighbor may replace, if it passes and gets its requests served.
@@ -61,10 +72,10 @@ impl ServerTest {
 
     /// Says which server runs.
     fn subject(&self) -> String {
-        match (self.described(), &self.project) {
+        match (self.described(), self.has_servers) {
             (Some(described), _) => described.to_string(),
-            (None, None) => format!("the recorded commands, since there is no {FILE}"),
-            (None, Some(_)) => format!(
+            (None, false) => format!("the recorded commands, since no {FILE} describes a server"),
+            (None, true) => format!(
                 "the recorded commands, and NOT a server of {FILE}; to test one, add the line \
                  `# {FILE}: [NAME]`"
             ),
@@ -190,13 +201,19 @@ impl Testing<'_, '_> {
         let may_close =
             matches!(self.how.replaces, Replaces::All) || !self.loaded.origin.is_of_earlier_machine;
         match (outcome, substitute) {
+            // The bug may be back in the server that the project runs today.
+            (Outcome::Passes, _) if self.how.has_servers && self.how.described().is_none() => {
+                self.conclude(Outcome::Unknown, "inconclusive: it passes, but on another server")
+            }
             (Outcome::Passes, _) => self.conclude(outcome, "passes"),
             (Outcome::PassesNow, _) if self.update && may_close => {
                 self.loaded.file.header.expect = Expectation::Pass;
                 self.conclude(Outcome::Updated, "passes now, and is rewritten as a guard")
             }
             (Outcome::Drifted, Some(trial)) if may_replace => {
+                let failing = BeforeFix::of(&self.loaded.file, self.loaded.run.vocabulary());
                 self.adopt(trial.seed, &trial.execution.choices);
+                failing.put(&mut self.loaded.file, self.loaded.run.vocabulary());
                 trial.service.served.put(&mut self.loaded.file);
                 let (outcome, next) = if !is_guard {
                     self.loaded.file.header.expect = Expectation::Pass;

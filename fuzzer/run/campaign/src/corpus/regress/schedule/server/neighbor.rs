@@ -1,4 +1,4 @@
-//! The neighbors of a server's schedule: the same requests and faults, with other roles, seeds and waits.
+//! The neighbors of a server's schedule: the same requests and faults, with other nodes, seeds and waits.
 //!
 //! Another build of a server elects another leader, and needs other times to start, reply and fail over. A
 //! minimized schedule has no slack for any of that.
@@ -49,12 +49,13 @@ impl Neighbor {
         6 * u32::from(nodes.min(3))
     }
 
-    /// The neighbor with this number, counted from 0. `enabled` is from any execution of the cluster.
-    pub(super) fn new(number: u32, seed: u64, choices: &[Choice], enabled: &Enabled) -> Self {
+    /// The neighbor with this number, counted from 0. `run` has begun any execution of the cluster.
+    pub(super) fn new(number: u32, seed: u64, choices: &[Choice], run: &dyn Run) -> Self {
+        let enabled = run.enabled();
         let mut rng = Rng::new(mix(seed) ^ mix(number.into()));
         let mut roles: Vec<NodeId> = (0..enabled.nodes).collect();
         let mut of_largest = None;
-        for group in groups(enabled) {
+        for group in groups(enabled, &run.vocabulary().roles) {
             let (order, pace, keeps_seed) = design(number, group.len() as NodeId, &mut rng);
             for (node, at) in group.iter().zip(order) {
                 roles[usize::from(*node)] = group[usize::from(at)];
@@ -159,9 +160,9 @@ fn unsettles(choice: Choice) -> bool {
     choice.kind() == ChoiceKind::Request || choice.role().is_of_fault() && !is_armed
 }
 
-/// The groups of nodes that take the same faults and requests, the largest first. A client's machine, for
-/// example, cannot take the place of a server.
-fn groups(enabled: &Enabled) -> Vec<Vec<NodeId>> {
+/// The groups of nodes that have the same role and take the same faults and requests, the largest first. A
+/// worker, for example, cannot take the place of an API.
+fn groups(enabled: &Enabled, roles: &[String]) -> Vec<Vec<NodeId>> {
     let cluster = enabled.cluster().copied().unwrap_or_default();
     let faults = NodeFault::all().map(|fault| cluster.exclusions.of_fault(fault));
     // Whether a node takes a command of a template changes during an execution.
@@ -169,7 +170,10 @@ fn groups(enabled: &Enabled) -> Vec<Vec<NodeId>> {
     let excluded: Vec<u64> = faults.chain(operations).collect();
     let mut groups: Vec<Vec<NodeId>> = Vec::new();
     for node in 0..enabled.nodes {
-        let is_alike = |other: NodeId| excluded.iter().all(|nodes| nodes >> node & 1 == nodes >> other & 1);
+        let is_alike = |other: NodeId| {
+            roles.get(usize::from(node)) == roles.get(usize::from(other))
+                && excluded.iter().all(|nodes| nodes >> node & 1 == nodes >> other & 1)
+        };
         match groups.iter_mut().find(|group| is_alike(group[0])) {
             Some(group) => group.push(node),
             None => groups.push(vec![node]),

@@ -1,5 +1,6 @@
 //! Executes a server's schedule and its neighbors.
 
+use super::Known;
 use super::neighbor::Neighbor;
 use super::served::{Counter, Served, Service};
 use misrule_engine::{Chooser, Execution, FULL, IfDisabled, Mode, RecoveryEnd, TailChooser, execute};
@@ -57,19 +58,19 @@ pub(super) struct Neighborhood {
 }
 
 impl Neighborhood {
-    /// Runs up to `count` neighbors of `choices`. `known` has the fingerprints of the server's open bugs.
+    /// Runs up to `count` neighbors of `choices`. `known` has the failures of the server's open bugs.
     pub(super) fn search(
         loaded: &mut Loaded<'_>,
         choices: &[Choice],
         count: u32,
-        known: &[String],
+        known: &Known,
         alive: &mut dyn FnMut(),
     ) -> Result<Self, Error> {
         let recover = *loaded.file.schedule.choices.last().expect("it ends with a liveness phase");
         let recorded = Served::recorded(&loaded.file);
         let mut found = Self::default();
         for number in 0..count {
-            let mut neighbor = Neighbor::new(number, loaded.file.header.seed, choices, loaded.run.enabled());
+            let mut neighbor = Neighbor::new(number, loaded.file.header.seed, choices, &*loaded.run);
             let end = [neighbor.cast(recover)];
             found.ran += 1;
             let trial = match Trial::run(loaded, neighbor.seed, &end, Some(&mut neighbor), alive) {
@@ -83,12 +84,22 @@ impl Neighborhood {
                 Err(error @ (Error::Usage(_) | Error::Write(_) | Error::Internal(_))) => return Err(error),
             };
             let has_passed = trial.execution.recovery.is_some_and(|it| it.end == RecoveryEnd::Progressed);
-            match trial.execution.fingerprint().map(|fingerprint| fingerprint.to_string()) {
-                Some(shown) if loaded.wanted().map_or(!known.contains(&shown), |wanted| wanted == shown) => {
+            let mut is_known = false;
+            let shown = trial.execution.fingerprint().map(|fingerprint| fingerprint.to_string());
+            if let Some((violation, shown)) = trial.execution.violation.as_ref().zip(shown.as_ref()) {
+                is_known = known.fingerprints.contains(shown);
+                // What another schedule records is not this one's failure.
+                if !is_known {
+                    loaded.recognize(violation);
+                }
+                is_known |= known.properties.contains(&violation.property);
+            }
+            match shown {
+                Some(shown) if loaded.wanted().map_or(!is_known, |wanted| wanted == shown) => {
                     found.failing = Some(trial);
                     break;
                 }
-                Some(shown) if known.contains(&shown) => found.known += 1,
+                Some(_) if is_known => found.known += 1,
                 Some(_) => _ = found.failing.get_or_insert(trial),
                 None if !has_passed => found.inconclusive += 1,
                 None if trial.service.shortfall(recorded.as_ref()).is_some() => {}

@@ -1,0 +1,109 @@
+//! Failures are told apart by the role that has failed, its exception, and the faults that they need.
+
+use super::Store;
+use super::applications::project;
+use crate::common::{json, text};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::fs;
+
+/// After a restart, a role runs the script with its name.
+const ROLE: &str = "[ -e started ] && [ -e $1.sh ] && . ./$1.sh\n: >started\nexec sleep 999999";
+
+/// An application with `api` on n1, its tests on n2 and `worker` on n3.
+fn application(scripts: &[(&str, &str)]) -> Store {
+    let role = |name| json!({ "kind": "app", "node": format!("sh role.sh {name}") });
+    let all = [&[("role.sh", ROLE), ("tests.sh", "")], scripts].concat();
+    project(&json!({ "api": role("api"), "worker": role("worker") }), &all).with("tests", &"sh tests.sh")
+}
+
+fn traceback(exception: &str) -> String {
+    format!("printf 'Traceback (most recent call last):\n  File \"a.py\", line 1, in run\n{exception}\n' >&2")
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_crash_loop_is_known_by_its_role_and_its_exception() {
+    let fingerprint = |role: &str, node: u8, exception: &str| {
+        let store = application(&[(&format!("{role}.sh"), &format!("{}; exit 1", traceback(exception)))]);
+        let told = json(&store.on_steps("replay --json", &format!("timer 1 1s; kill {node}; recover 1,2,3")));
+        assert!(told.to_string().contains(&format!("n{node} ({role}) keeps exiting")), "{told}");
+        told["fingerprint"].to_string()
+    };
+    let first = fingerprint("worker", 3, "KeyError: 7");
+    assert_eq!(first, fingerprint("worker", 3, "KeyError: 81"));
+    let all = [first, fingerprint("worker", 3, "OSError: 7"), fingerprint("api", 1, "KeyError: 7")];
+    assert_eq!(BTreeSet::from(all).len(), 3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_an_exception_that_ends_a_thread_enters_the_fingerprint() {
+    let failing = |worker: &str| {
+        let tests = "echo >>count; [ $(wc -l <count) -le 2 ]";
+        let store = application(&[("worker.sh", worker), ("tests.sh", tests)]);
+        let told = json(&store.on_steps("replay --json", "timer 1 1s; kill 3; recover 1,2,3"));
+        (told["fingerprint"].to_string(), told.to_string())
+    };
+    let (silent, _) = failing("");
+    let (survived, report) = failing(&traceback("OSError: refused"));
+    assert!(survived == silent && report.contains("first exception of n3 (worker)"), "{report}");
+    let dies = traceback("OSError: refused").replace("Traceback", "Exception in thread 1:\nTraceback");
+    let (died, report) = failing(&dies);
+    assert!(
+        died != silent && report.contains("a thread of n3 (worker) has died: OSError: refused"),
+        "{report}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_rule_of_a_bug_names_the_role_that_its_fault_strikes() {
+    let store = application(&[("worker.sh", "exit 3")]);
+    store.on_steps("minimize --out small.schedule", "timer 1 1s; kill 1; kill 3; recover 1,2,3");
+    let kept = store.folder.run("keep small.schedule --name loop");
+    let bug = fs::read_to_string(store.folder.path().join("corpus/server/loop.bug.toml")).unwrap();
+    assert!(
+        bug.contains("details = [\"worker: exit code 3\"]\nneeds = [\"stop of worker\"]"),
+        "{bug} {kept:?}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn tests_that_pass_every_other_time_have_not_recovered() {
+    let store =
+        application(&[("tests.sh", "echo >>count; n=$(wc -l <count); [ $n -le 2 -o $((n % 2)) = 1 ]")]);
+    store.expect("kill 3; recover 1,2,3", 1, &["FAILED  tests-pass", "runs have passed"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_reports_failures_of_one_property_that_need_other_faults() {
+    let checker = r#"grep -qE '"(kill|pause)"' && echo '{"verdict":"fail","property":"ships"}' ||
+        echo '{"verdict":"pass"}'"#;
+    let store = Store::moody("").with("workload", &"none").with("checker", &"sh check.sh");
+    let store = store.with("requests", &json!({ "ask": { "send": "GET /0" } }));
+    let store = store.with("operations", &json!({ "ask": {} }));
+    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
+    let flags = "--contract no-stop,no-failpoint --stop-after 0 --executions 16 --steps-max 12";
+    let output = store.fuzz(&format!("{flags} --faults kill=300,pause=100,crash=0 --strategy rounds"));
+    let told = json(&output);
+    let needs: BTreeSet<_> =
+        told["failures"].as_array().unwrap().iter().map(|it| it["faults"].to_string()).collect();
+    assert_eq!(needs, ["[\"kill\"]", "[\"pause\"]"].map(str::to_owned).into(), "{}", text(&output.stdout));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_that_an_earlier_release_has_recorded_without_evidence_is_still_that_failure() {
+    let store = application(&[("worker.sh", "exit 3")]);
+    store.on_steps("replay", "timer 1 1s; kill 3; recover 1,2,3");
+    let path = store.folder.path().join("steps.schedule");
+    let recorded = "seed 1\nexpect fail recovers-after-heal 0c1dd361f16f575e";
+    let today = fs::read_to_string(&path).unwrap().replace("seed 1", recorded);
+    for (format, verdict) in [("schedule 7", "other"), ("schedule 6", "fail")] {
+        fs::write(&path, today.replace("schedule 7", format)).unwrap();
+        assert_eq!(json(&store.folder.run("replay --json steps.schedule"))["verdict"], verdict);
+    }
+}
