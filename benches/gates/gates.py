@@ -29,6 +29,8 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 JOBS = ("allow-known", "against", "stop-after")
 BOTH = "--stop-after=0"
+# `guards` searches for each bug for at most this many times the budget.
+GUARD_TIMES = 3
 COLUMNS = {
     "run": ("target", "open", "added", "gate", "exit_code", "failures", "new_properties", "shows_alone", "owners"),
     "guards": ("target", "bug", "property", "fixed_exit_code", "sound_exit_code", "back_exit_code", "back_outcomes"),
@@ -126,17 +128,19 @@ class Subject:
             raise SystemExit(f"{command} with {bugs}: {ran.stderr}{ran.stdout}")
         return ran.returncode, json.loads(ran.stdout)
 
-    def fuzz(self, folder: Path, bugs: list[str], seed: int, *flags: str, short: bool = False) -> tuple[int, Summary]:
-        budget = f"{self.target.unit}={self.target.budget * (1 if short else self.target.longer)}"
+    def fuzz(self, folder: Path, bugs: list[str], seed: int, *flags: str, times: int = 0) -> tuple[int, Summary]:
+        """Runs a campaign of so many times the budget, or else of the night's length."""
+        budget = f"{self.target.unit}={self.target.budget * (times or self.target.longer)}"
         options = (*self.setup, budget, f"--seed={seed}", "--workers=1", "--quiet", *flags)
         return self.call(folder, bugs, "fuzz", self.name, *options)
 
-    def finds(self, folder: Path, bugs: list[str], seed: int, *, short: bool = False) -> bool:
-        return self.fuzz(folder, bugs, seed, "--no-explain", short=short)[0] == 1
+    def finds(self, folder: Path, bugs: list[str], seed: int, times: int = 0) -> bool:
+        return self.fuzz(folder, bugs, seed, "--no-explain", times=times)[0] == 1
 
-    def open_bug(self, folder: Path, bug: str, seed: int, *flags: str) -> list[Summary]:
+    def open_bug(self, folder: Path, bug: str, seed: int, *flags: str, times: int = 0) -> list[Summary]:
         """Keeps all failures of a campaign as the bug `open`, and returns them."""
-        failures: list[Summary] = self.fuzz(folder, [bug], seed, "--out=runs/night", *flags)[1]["failures"]
+        _, told = self.fuzz(folder, [bug], seed, "--out=runs/night", *flags, times=times)
+        failures: list[Summary] = told["failures"]
         if failures and self.call(folder, [bug], "keep", "runs/night", "--bug=open")[0] != 0:
             raise SystemExit(f"keep has failed in {folder}")
         return failures
@@ -164,7 +168,7 @@ def subject_of(program: Path, name: str) -> Subject:
 def draw_pairs(subject: Subject, scratch: Path, seed: int) -> list[tuple[str, ...]]:
     if subject.fuzz(scratch, [], seed, "--no-explain")[0] != 0:
         raise SystemExit(f"{subject.name} does not pass without a planted bug")
-    found = [bug for bug in subject.bugs if subject.finds(scratch, [bug], seed, short=True)]
+    found = [bug for bug in subject.bugs if subject.finds(scratch, [bug], seed, times=1)]
     print(f"{subject.name}: {len(found)} of {len(subject.bugs)} bugs show: {' '.join(found)}", file=sys.stderr)
     pairs: list[tuple[str, ...]] = list(itertools.permutations(found, 2))
     return sorted(random.Random(seed).sample(pairs, min(subject.target.pairs, len(pairs))))
@@ -202,7 +206,7 @@ def measure_guards(subject: Subject, scratch: Path, seed: int) -> Iterator[Row]:
     """A bug that the campaign does not find gets a row without results."""
     for bug in subject.bugs:
         project = scratch / bug
-        failures = subject.open_bug(project, bug, seed)
+        failures = subject.open_bug(project, bug, seed, times=GUARD_TIMES)
         if not failures:
             yield (subject.name, bug, "", "", "", "", "")
             continue
