@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures whether misrule tells a second bug from an open one, and whether it notices that a fixed bug is back.
 
-    gates.py run PROGRAM TARGET... [--seed N] [--jobs JOB,JOB] [--out DIR] > results.csv
+    gates.py run PROGRAM TARGET... [--seed N] [--more N] [--jobs JOB,JOB] [--out DIR] > results.csv
     gates.py guards PROGRAM TARGET... [--seed N] [--out DIR] > guards.csv
     gates.py table < results.csv
     gates.py table < guards.csv
@@ -81,7 +81,7 @@ TARGETS = {
         "--executions",
         30,
         longer=1,
-        pairs=7,
+        pairs=3,
         folder="mirror",
         bugs="snapshot-lacks-last copies-not-synced timeout-ends-copying position-in-place closed-feed-unchecked",
     ),
@@ -165,13 +165,19 @@ def subject_of(program: Path, name: str) -> Subject:
     return Subject(program, name, target, [*setup, f"--contract={like['contract']}"], names)
 
 
-def draw_pairs(subject: Subject, scratch: Path, seed: int) -> list[tuple[str, ...]]:
+def draw_pairs(subject: Subject, scratch: Path, seed: int, more: int) -> list[tuple[int, tuple[str, ...]]]:
+    """Numbers the target's pairs, or instead so many more that this draw has left out."""
     if subject.fuzz(scratch, [], seed, "--no-explain")[0] != 0:
         raise SystemExit(f"{subject.name} does not pass without a planted bug")
     found = [bug for bug in subject.bugs if subject.finds(scratch, [bug], seed, times=1)]
     print(f"{subject.name}: {len(found)} of {len(subject.bugs)} bugs show: {' '.join(found)}", file=sys.stderr)
     pairs: list[tuple[str, ...]] = list(itertools.permutations(found, 2))
-    return sorted(random.Random(seed).sample(pairs, min(subject.target.pairs, len(pairs))))
+    dice = random.Random(seed)
+    drawn = sorted(dice.sample(pairs, min(subject.target.pairs, len(pairs))))
+    if not more:
+        return list(enumerate(drawn, start=1))
+    rest = [pair for pair in pairs if pair not in drawn]
+    return list(enumerate(sorted(dice.sample(rest, min(more, len(rest)))), start=len(drawn) + 1))
 
 
 def job(subject: Subject, project: Path, bugs: list[str], seed: int, flag: str) -> Row:
@@ -187,8 +193,8 @@ def job(subject: Subject, project: Path, bugs: list[str], seed: int, flag: str) 
     return (*names, code, len(told["failures"]), properties, alone, " ".join(owners))
 
 
-def measure_pairs(subject: Subject, scratch: Path, seed: int, jobs: list[str]) -> Iterator[Row]:
-    for number, (known, added) in enumerate(draw_pairs(subject, scratch / "screen", seed), start=1):
+def measure_pairs(subject: Subject, scratch: Path, seed: int, more: int, jobs: list[str]) -> Iterator[Row]:
+    for number, (known, added) in draw_pairs(subject, scratch / "screen", seed, more):
         project, base = scratch / known, scratch / f"{known}-base"
         base_program = subject.build(base, [known])
         against = f"--against={base if subject.target.folder else base_program}"
@@ -227,7 +233,7 @@ def measure(asked: argparse.Namespace, out: Path) -> None:
         if asked.command == "guards":
             rows = measure_guards(subject, scratch, asked.seed)
         else:
-            rows = measure_pairs(subject, scratch, asked.seed, asked.jobs.split(","))
+            rows = measure_pairs(subject, scratch, asked.seed, asked.more, asked.jobs.split(","))
         for row in rows:
             writer.writerow(row)
             sys.stdout.flush()
@@ -264,6 +270,7 @@ def main() -> None:
     parser.add_argument("program", type=Path, nargs="?")
     parser.add_argument("targets", nargs="*", help=", ".join(TARGETS))
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--more", type=int, default=0, help="run so many of the pairs that the seed does not draw")
     parser.add_argument("--jobs", default=",".join(JOBS), help="the jobs of each pair (default: %(default)s)")
     parser.add_argument("--out", type=Path, help="keep the projects here, each with its commands in runs/commands.log")
     asked = parser.parse_intermixed_args()
