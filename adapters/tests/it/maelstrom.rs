@@ -58,6 +58,22 @@ fn an_open_bug_excuses_only_its_own_exception() {
 
 #[test]
 #[ignore = "slow"]
+fn a_request_whose_thread_has_died_is_known_by_its_exception() {
+    let folder = Folder::new("dead-thread");
+    let program = "import json, sys, threading\nm = json.loads(input())\n\
+        ok = dict(type='init_ok', in_reply_to=m['body']['msg_id'])\n\
+        print(json.dumps(dict(src=m['dest'], dest=m['src'], body=ok)), flush=True)\n\
+        def handle():\n    raise KeyError(7)\nfor _ in sys.stdin: threading.Thread(target=handle).start()\n";
+    folder.write("node.py", program);
+    let mut command = folder.command("fuzz echo --seed 1 --executions 2 --no-minimize --json");
+    let told = json(&command.args(["--set", "node=python3 -S node.py"]).output().unwrap());
+    let failure = &told["failures"][0];
+    assert_eq!(failure["detail"], "KeyError in handle at raise KeyError(7)", "{failure}");
+    assert!(failure["message"].as_str().unwrap().contains("has died: KeyError: 7"), "{failure}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn gossip_every_five_seconds_is_in_time() {
     passes("gossip-every-5-seconds.py", "g-counter");
 }

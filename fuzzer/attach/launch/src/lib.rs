@@ -2,6 +2,7 @@
 //! and reads the node's log. Maelstrom programs and servers share this code.
 
 mod cause;
+mod dead_thread;
 mod exit;
 mod guard;
 mod home;
@@ -11,6 +12,7 @@ mod sources;
 mod variables;
 
 pub use cause::Cause;
+pub use dead_thread::DeadThread;
 pub use exit::{describe_exit, excerpt, explaining, is_notice_of_java, lacks_a_program, signature};
 pub use guard::{Guard, unwritable};
 pub use home::Home;

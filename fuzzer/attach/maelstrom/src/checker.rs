@@ -5,6 +5,7 @@ use crate::node::{Nodes, View};
 use crate::process::{NodeError, STARTS};
 use crate::recovery::RecoveryDriver;
 use misrule_history::specifications::Cell;
+use misrule_launch::DeadThread;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_workloads::{Entry, Undecided};
 use misrule_world::histories::{Linearizable, Listener};
@@ -156,8 +157,22 @@ impl WorkloadChecker {
             ""
         };
         let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open?.unanswered());
-        Some(Violation::new(checker, property, text))
+        let views = bits(seen.up).map(|node| (node, &seen.views[usize::from(node)]));
+        let (detail, remark) = dead_thread(seen.system, views).unwrap_or_default();
+        Some(Violation { detail, ..Violation::new(checker, property, text + &remark) })
     }
+}
+
+/// The detail of a failure that a dead thread of these nodes may explain, and the end of its message.
+fn dead_thread<'a>(
+    nodes: &Nodes,
+    mut views: impl Iterator<Item = (NodeId, &'a View)>,
+) -> Option<(String, String)> {
+    views.find_map(|(node, view)| {
+        let dead = DeadThread::of(&view.death.as_ref()?.iter().map(String::as_str).collect::<Vec<_>>())?;
+        let remark = dead.clause(&nodes.directory.names.name(node)) + &dead.quote;
+        Some((dead.cause.signature, remark))
+    })
 }
 
 fn links(seen: &Seen<'_, Nodes>) -> impl Iterator<Item = (NodeId, NodeId)> {
@@ -224,7 +239,12 @@ impl Recovers<Nodes> for WorkloadChecker {
     fn direct(&self, now: &Recovering<'_, Nodes>, enabled: &Enabled) -> Option<Direction> {
         own_code(|| {
             let mut driver = self.driver.borrow_mut();
-            Some(driver.as_mut()?.next(&mut self.execution.borrow_mut(), now, enabled))
+            let direction = driver.as_mut()?.next(&mut self.execution.borrow_mut(), now, enabled);
+            let Direction::Stalled(time) = &direction else { return Some(direction) };
+            let dead = dead_thread(now.system, bits(now.core).zip(now.core_views()));
+            let stall =
+                dead.map(|(detail, remark)| Direction::StalledBy { time: time.clone(), detail, remark });
+            Some(stall.unwrap_or(direction))
         })
     }
 }

@@ -3,9 +3,12 @@
 use crate::goals::{self, Names};
 use crate::observation::Observation;
 use crate::process::NodeError;
-use misrule_launch::{Lines, WithoutSecrets, json_of};
+use misrule_launch::{DeadThread, Lines, WithoutSecrets, json_of, without_secrets};
 use misrule_world::observe::{self, Datum};
 use std::rc::Rc;
+
+/// Enough for a deep stack, whose exception Python prints last.
+const DEATH_LINES: usize = 200;
 
 /// Reads the log of one node.
 #[derive(Default)]
@@ -13,6 +16,16 @@ pub(crate) struct Reader {
     lines: Lines,
     /// The last view that the node has shown to a specification.
     pub(crate) view: Option<Rc<Datum>>,
+    /// The lines from the first death of a thread on. Its stack may take several steps.
+    pub(crate) death: Option<Rc<Vec<String>>>,
+}
+
+fn note_death(death: &mut Option<Rc<Vec<String>>>, line: &str) {
+    let is_wanted = death.as_ref().map_or_else(|| DeadThread::begins(line), |it| it.len() < DEATH_LINES);
+    if is_wanted && !line.trim().is_empty() {
+        Rc::make_mut(death.get_or_insert_default())
+            .push(format!("{:.300}", without_secrets(line.trim_end())));
+    }
 }
 
 impl Reader {
@@ -21,7 +34,11 @@ impl Reader {
     pub(crate) fn read(&mut self, log: &[u8], node: &str, names: &Names) -> Result<(), NodeError> {
         let mut result = Ok(());
         let is_followed = observe::is_followed();
-        self.lines.read(log, |line| match is_followed.then(|| Observation::parse(line)).flatten() {
+        let mut parse = |line: &[u8]| {
+            note_death(&mut self.death, &String::from_utf8_lossy(line));
+            is_followed.then(|| Observation::parse(line)).flatten()
+        };
+        self.lines.read(log, |line| match parse(line) {
             Some(Ok(Observation { view, event })) => {
                 if let Some(view) = view {
                     self.view = Some(Rc::new(view));

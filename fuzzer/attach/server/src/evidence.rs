@@ -5,7 +5,7 @@
 //! survive. Those depend on the faults and not on the bug, so only the report has them.
 
 use crate::config::Config;
-use crate::execution::{DeadThread, Execution};
+use crate::execution::Execution;
 use misrule_launch::Cause;
 use misrule_world::{Direction, NodeId, Violation, observe};
 use std::fmt::Write;
@@ -51,10 +51,10 @@ impl Evidence {
             evidence.clause =
                 format!("; {} keeps exiting (it {:.400})", name(config, node), record.last_exit);
             blamed = Some(node);
-        } else if let Some((node, DeadThread { cause, quote, .. })) = dead.min_by_key(|(_, it)| it.time) {
-            evidence.lines.clone_from(quote);
-            evidence.detail = of_role(config, node, &cause.signature);
-            evidence.clause = format!("; a thread of {} has died: {:.300}", name(config, node), cause.text);
+        } else if let Some((node, (_, thread))) = dead.min_by_key(|(_, (time, _))| *time) {
+            evidence.detail = of_role(config, node, &thread.cause.signature);
+            evidence.clause = thread.clause(&name(config, node));
+            evidence.lines.clone_from(&thread.quote);
             blamed = Some(node);
         }
         for (node, record) in records().filter(|(node, _)| Some(*node) != blamed) {

@@ -12,7 +12,7 @@ const DATES: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cause {
     /// Its position among the lines.
-    pub at: usize,
+    pub(crate) at: usize,
     /// The line, and the next one if it only introduces that.
     pub text: String,
     /// What stays the same each time the failure happens: no time, number or value.

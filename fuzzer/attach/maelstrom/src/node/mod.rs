@@ -108,6 +108,8 @@ impl Drop for Node {
 /// The state of a node that checkers and reports see.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
+    /// What the node has logged since one of its threads died.
+    pub(crate) death: Option<Rc<Vec<String>>>,
     pub(crate) replied: String,
     served: String,
     /// The view that the node has logged for a specification.
@@ -190,6 +192,7 @@ impl System for Nodes {
             out.replied.clone_from(&node.replied);
             out.served.clone_from(&node.served);
             out.shown.clone_from(&node.log.view);
+            out.death.clone_from(&node.log.death);
             out.services = node.exchanges.heads().map(|(step, _)| 1 << step).sum();
             out.next_local = node.exchanges.heads().map(|(step, stamp)| (stamp.due, step)).min();
             out.oldest = node.exchanges.heads().map(|(_, stamp)| stamp.sent).min();

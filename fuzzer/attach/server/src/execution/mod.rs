@@ -8,7 +8,6 @@ mod record;
 mod requests;
 mod startup;
 
-pub(crate) use exceptions::DeadThread;
 pub(crate) use record::{ClientHealth, NodeRecord, Pending, STAYS_UP};
 pub(crate) use requests::{Open, Purpose};
 pub(crate) use startup::Stage;

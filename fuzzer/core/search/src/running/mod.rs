@@ -242,7 +242,8 @@ impl TaskRunner<'_> {
             self.result.summary.idle_guards.insert(entry.name.clone());
         }
         if let Some((expected, now)) = expected.zip(replay.violation.as_ref()) {
-            let text = format!("{} records {expected}; now it breaks {}", entry.name, now.property);
+            let detail = if now.detail.is_empty() { String::new() } else { format!(" ({})", now.detail) };
+            let text = format!("{} records {expected}; now it breaks {}{detail}", entry.name, now.property);
             let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
             // The schedule does not list the choices of its tail, so report those that ran.

@@ -52,11 +52,11 @@ pub(crate) fn rule_of_format_1(mut rule: Rule) -> Rule {
 /// Whether the earlier releases recorded a failure of this property without the evidence that its fingerprint
 /// has today, so that only the property can be compared.
 pub(super) fn has_gained_evidence(target: &Target, property: &str) -> bool {
+    const OF_ALL: [&str; 5] =
+        ["node-runs", "node-starts", "recovers-after-heal", "requests-are-answered", "requests-succeed"];
     let is_of_checker = || target.properties.iter().all(|(name, _)| *name != property);
-    ["node-runs", "node-starts"].contains(&property) && target.capabilities().starts_programs
-        || target.is_of_servers()
-            && (["recovers-after-heal", "tests-pass", "writes-survive"].contains(&property)
-                || is_of_checker())
+    OF_ALL.contains(&property) && target.capabilities().starts_programs
+        || target.is_of_servers() && (["tests-pass", "writes-survive"].contains(&property) || is_of_checker())
 }
 
 /// Whether a header names the first version of a target with processes, which its [`implied_settings`] bring
