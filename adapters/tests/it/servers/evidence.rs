@@ -17,6 +17,13 @@ fn application(scripts: &[(&str, &str)]) -> Store {
     project(&json!({ "api": role("api"), "worker": role("worker") }), &all).with("tests", &"sh tests.sh")
 }
 
+fn checked_by(checker: &str) -> Store {
+    let store = Store::moody("").with("workload", &"none").with("checker", &"sh check.sh");
+    let store = store.with("requests", &json!({ "ask": { "send": "GET /0" } }));
+    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
+    store.with("operations", &json!({ "ask": {} }))
+}
+
 fn traceback(exception: &str) -> String {
     format!("printf 'Traceback (most recent call last):\n  File \"a.py\", line 1, in run\n{exception}\n' >&2")
 }
@@ -82,10 +89,7 @@ fn tests_that_pass_every_other_time_have_not_recovered() {
 fn a_campaign_reports_failures_of_one_property_that_need_other_faults() {
     let checker = r#"grep -qE '"(kill|pause)"' && echo '{"verdict":"fail","property":"ships"}' ||
         echo '{"verdict":"pass"}'"#;
-    let store = Store::moody("").with("workload", &"none").with("checker", &"sh check.sh");
-    let store = store.with("requests", &json!({ "ask": { "send": "GET /0" } }));
-    let store = store.with("operations", &json!({ "ask": {} }));
-    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
+    let store = checked_by(checker);
     let flags = "--contract no-stop,no-failpoint --stop-after 0 --executions 16 --steps-max 12";
     let output = store.fuzz(&format!("{flags} --faults kill=300,pause=100,crash=0 --strategy rounds"));
     let told = json(&output);
@@ -106,4 +110,22 @@ fn a_failure_that_an_earlier_release_has_recorded_without_evidence_is_still_that
         fs::write(&path, today.replace("schedule 7", format)).unwrap();
         assert_eq!(json(&store.folder.run("replay --json steps.schedule"))["verdict"], verdict);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_that_does_not_show_again_is_neither_new_nor_known() {
+    // Any restart fails. Once the file `flaky` exists, only the first kill does.
+    let checker = r#"history=$(cat); verdict=pass
+        if echo "$history" | grep -q '"kill"'; then [ -e flaky -a -e seen ] || verdict=fail
+            [ -e flaky ] && : >seen
+        elif echo "$history" | grep -q '"stop"'; then [ -e seen ] || verdict=fail; fi
+        echo '{"verdict":"'$verdict'","property":"ships"}'"#;
+    let store = checked_by(checker);
+    store.on_steps("minimize --out small.schedule", "stop 1; recover 1");
+    store.folder.run("keep small.schedule --name restart");
+    store.folder.write("flaky", "");
+    let flags = "--contract no-stop,no-failpoint --faults kill=2000,crash=0 --executions 4 --steps-max 12";
+    let output = store.fuzz(&format!("{flags} --allow-known --strategy rounds --workers 1"));
+    assert!(output.status.code() == Some(2) && text(&output.stderr).contains("excuse:restart"), "{output:?}");
 }

@@ -72,6 +72,11 @@ impl Bench<'_> {
         shortened.unwrap_or_else(|| case.clone())
     }
 
+    pub(super) fn fails_again(&mut self, case: &Case) -> bool {
+        let again = self.execute(case.watch, &case.choices);
+        again.is_some_and(|it| Fingerprint::of(&it.violation) == Fingerprint::of(&case.violation))
+    }
+
     /// The same failure with the weakest faults that show it, unless those are its own.
     pub(super) fn weakened(&mut self, case: &Case) -> Option<Case> {
         let fingerprint = Fingerprint::of(&case.violation);

@@ -16,6 +16,7 @@ pub(crate) use need::name_of;
 pub use propose::{BUDGET, NEIGHBORS, Neighborhood};
 pub use rule::{Bug, Rule};
 
+use crate::tactics_of;
 use serde::{Deserialize, Serialize};
 
 /// The variations that a campaign tries without each need. Proposing a rule tries far more, so that a
@@ -62,6 +63,12 @@ impl Bench<'_> {
         if own.bug().is_some() {
             return own;
         }
+        // A failure that does not show again refutes no rule.
+        if let Some(bug) = self.is_slow().then(|| self.having_needs(bugs, case)).flatten()
+            && !self.fails_again(case)
+        {
+            return Excuse::Untested(bug.name.clone());
+        }
         let earlier = self.earlier_symptom(case).map(|earlier| self.excuse_symptom(bugs, &earlier));
         earlier.filter(|excuse| excuse.bug().is_some()).unwrap_or(own)
     }
@@ -83,6 +90,16 @@ impl Bench<'_> {
         }
         bugs.retain(|bug| !bug.rules.is_empty());
         bugs
+    }
+
+    /// A bug with a rule whose needs the case has, as it is or with weaker faults.
+    fn having_needs<'b>(&self, bugs: &'b [Bug], case: &Case) -> Option<&'b Bug> {
+        let mut all = vec![case.choices.clone()];
+        all.extend(weakenings(tactics_of(self.run.enabled()), &case.choices));
+        let names = self.run.vocabulary();
+        let has_needs =
+            |rule: &Rule| all.iter().any(|choices| rule.is_in(self.target, self.setup, names, choices));
+        bugs.iter().find(|bug| bug.covering(&case.violation).any(has_needs))
     }
 
     fn excuse_symptom(&mut self, bugs: &[Bug], case: &Case) -> Excuse {

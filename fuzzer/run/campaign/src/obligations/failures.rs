@@ -52,8 +52,7 @@ fn excuse(failure: &Failure, all: &[Failure]) -> Option<Obligation> {
         |it: &&Failure| it.fingerprint == failure.fingerprint && it.excuse == Excuse::By(bug.clone());
     let confirmed = all.iter().filter(is_confirmed).count() as u64;
     let property = &failure.violation.property;
-    let lack =
-        format!("the bug {bug} may excuse a failure of {property}, but there was no time to test that");
+    let lack = format!("the bug {bug} may excuse a failure of {property}, but that could not be tested");
     let obligation = Obligation::new(format!("excuse:{bug}"), confirmed, confirmed + 1, lack);
     (Source::of(&failure.violation) != Some(Source::Process)).then(|| obligation.warns_below(Demand::ALWAYS))
 }
