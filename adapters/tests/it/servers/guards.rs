@@ -421,6 +421,19 @@ fn a_fixed_bug_is_closed_although_its_schedule_has_drifted() {
 
 #[test]
 #[ignore = "slow"]
+fn a_fixed_bug_is_closed_although_no_server_could_take_its_write() {
+    let project = Project::new("unserved-fix");
+    project.guard(&format!("pause 1; {PUT}; timer 1 1m; resume 1"));
+    let failure = project.read(GUARD).replace("expect pass", "expect fail linearizable 0123456789abcdef");
+    project.write(GUARD, &failure);
+    project.write("corpus/server/a.bug.toml", "format = 1\nstate = 'open'\nschedules = ['a.schedule']\n");
+    project.regress("--neighbors 1", "drifted");
+    project.regress("--neighbors 1 --fixed a", "updated");
+    project.regress("--neighbors 0", "passes-as-recorded");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_bug_that_needs_no_fault_needs_its_requests() {
     let project = Project::new("no-fault");
     let shares_keys = "    key = key.replace('1', '0')\n    for text in";

@@ -184,7 +184,14 @@ impl Testing<'_, '_> {
     ) -> Result<(Outcome, String), Error> {
         if matches!(outcome, Outcome::Passes | Outcome::PassesNow) {
             let service = Trial::of_schedule(self.loaded, self.alive)?.service;
-            if let Some(why) = service.shortfall(Served::recorded(&self.loaded.file).as_ref()) {
+            // If no neighbor gets them served either, the schedule's own faults cut its requests short. The
+            // liveness phase has shown that the server works.
+            let is_closed_as_it_is = outcome == Outcome::PassesNow
+                && self.how.replaces == Replaces::All
+                && self.ran.neighbors > 0
+                && substitute.is_none();
+            let shortfall = service.shortfall(Served::recorded(&self.loaded.file).as_ref());
+            if let Some(why) = shortfall.filter(|_| !is_closed_as_it_is) {
                 outcome = Outcome::Drifted;
                 text = format!("{}: drift: {why}", self.loaded.path);
             } else {
