@@ -16,6 +16,7 @@ use misrule_files::bugs::{BugFile, State};
 use misrule_files::listing::misnamed_below;
 use misrule_host::files::Report;
 use misrule_host::project;
+use misrule_report::junit::MARK;
 use misrule_report::terminal::clean;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,18 +74,19 @@ pub(super) struct Arguments {
     spec: SpecFlags,
     /// Print one JSON object
     ///
-    /// `outcome` is `fails-as-recorded`, `passes-as-recorded`, `passes-now`, `updated`, `repairable`,
-    /// `repaired`, `fails-otherwise`, `drifted`, `diverged` (another trace hash), `unknown`, `unreadable`,
-    /// `unwritten` or `skipped`. `diff` is the repair, as a unified diff. For a server, `campaign` is its
-    /// name in misrule.toml, or null if the recorded commands ran; `neighbors` counts the variants that ran;
-    /// and `saved` is a schedule of the execution that failed. `bugs` has a sentence on each bug that was
-    /// closed, or that `--fixed` could not close.
+    /// `results` has an object for each schedule. Its `outcome` is `fails-as-recorded`, `passes-as-recorded`,
+    /// `passes-now`, `updated`, `repairable`, `repaired`, `fails-otherwise`, `drifted`, `diverged` (another
+    /// trace hash), `unknown`, `unreadable`, `unwritten` or `skipped`. `diff` is the repair, as a unified
+    /// diff. For a server, `campaign` is its name in misrule.toml, or null if the recorded commands ran;
+    /// `neighbors` counts the variants that ran; and `saved` is a schedule of the execution that failed.
+    /// `bugs` has a sentence on each bug that was closed, or that `--fixed` could not close.
     #[arg(long)]
     json: bool,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let junit_file = arguments.junit.as_deref().map(|file| Report::check(session, file)).transpose()?;
+    let junit_file =
+        arguments.junit.as_deref().map(|file| Report::marked(session, file, MARK)).transpose()?;
     let folder = arguments.folder.clone().unwrap_or_else(|| project::directory(session, "corpus"));
     let (mut files, mut bugs) = list(session, folder)?;
     let fixed = arguments.fixed.as_deref().map(|name| take_bug(&mut bugs, name)).transpose()?;

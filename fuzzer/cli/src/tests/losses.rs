@@ -15,7 +15,8 @@ const BUG: &str = "corpus/store/lost.bug.toml";
 
 #[test]
 fn junit_goes_through_links_and_into_pipes_and_replaces_only_reports() {
-    let sandbox = Sandbox::with("notes.xml", "<mine/>");
+    let of_pytest = r#"<testsuites name="pytest tests"><testsuite name="pytest" tests="0"/></testsuites>"#;
+    let sandbox = Sandbox::with("notes.xml", of_pytest);
     sandbox.run(&format!("keep {}", sandbox.found())).expect(0);
     symlink("reports/real.xml", sandbox.0.join("link.xml")).unwrap();
     let pipe = sandbox.0.join("pipe.xml");
@@ -32,7 +33,7 @@ fn junit_goes_through_links_and_into_pipes_and_replaces_only_reports() {
         assert!(String::from_utf8_lossy(&piped[..length]).contains("<testsuite"));
         assert!(sandbox.read("reports/real.xml").contains("<testsuite"));
     }
-    assert_eq!(sandbox.read("notes.xml"), "<mine/>");
+    assert_eq!(sandbox.read("notes.xml"), of_pytest);
 }
 
 #[test]

@@ -41,10 +41,13 @@ pub struct Problem {
     pub next: String,
 }
 
-/// The file for the tests that `program` has run.
-pub fn document(cases: &[Case], program: &str) -> String {
+/// Tells our files from those of other test runners, which often have the same path.
+pub const MARK: &str = "<testsuites name=\"misrule\"";
+
+/// The file for these tests.
+pub fn document(cases: &[Case]) -> String {
     let mut out = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    let _ = writeln!(out, "<testsuites name=\"{}\"{}>", safe(program), totals(cases));
+    let _ = writeln!(out, "{MARK}{}>", totals(cases));
     for suite in cases.chunk_by(|one, other| one.suite == other.suite) {
         let _ = writeln!(out, "  <testsuite name=\"{}\"{}>", safe(&suite[0].suite), totals(suite));
         for case in suite {
@@ -98,7 +101,7 @@ mod tests {
             (End::Error(problem), ">a &lt; b\nreplay it</error>"),
             (End::Skipped("a < b".into()), ">a &lt; b</skipped>"),
         ] {
-            let xml = document(&[Case { suite: "s".into(), name: "n".into(), seconds: 0.0, end }], "p");
+            let xml = document(&[Case { suite: "s".into(), name: "n".into(), seconds: 0.0, end }]);
             assert!(xml.contains(&format!("message=\"a &lt; b\"{text}")), "{xml}");
         }
     }

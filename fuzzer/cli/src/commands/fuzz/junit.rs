@@ -40,7 +40,7 @@ pub(super) fn junit(finished: &Finished<'_>, program: &str) -> String {
         Verdict::Pass | Verdict::Fail | Verdict::Changed => End::Passed,
     };
     cases.insert(0, Case { seconds: finished.seconds, ..case("campaign".to_owned(), end) });
-    document(&cases, program)
+    document(&cases)
 }
 
 fn of_failure(record: &Record, allows_known: bool, program: &str) -> End {

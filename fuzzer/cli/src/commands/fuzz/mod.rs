@@ -13,6 +13,7 @@ use crate::session::Session;
 use clap::Args;
 use misrule_campaign::{Audience, Finished, Named, Obligation, Options, Standing, Start, Verdict};
 use misrule_host::files::{Report, quoted};
+use misrule_report::junit::MARK;
 use serde_json::Value;
 use std::path::PathBuf;
 
@@ -134,7 +135,8 @@ pub(super) fn run(
     named: Option<Named>,
 ) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
-    let junit_file = arguments.junit.as_deref().map(|file| Report::check(session, file)).transpose()?;
+    let junit_file =
+        arguments.junit.as_deref().map(|file| Report::marked(session, file, MARK)).transpose()?;
     let finished = misrule_campaign::run(session, target, &Options { named, ..arguments.options() })?;
     let code = print(session, &finished)?;
     if let Some(file) = junit_file {

@@ -19,14 +19,6 @@ const LINKS_MAX: usize = 40;
 pub struct Report(PathBuf);
 
 impl Report {
-    /// Checks that JUnit XML can be written there.
-    ///
-    /// # Errors
-    /// Those of [`marked`](Self::marked).
-    pub fn check(session: &Session<'_>, shown: &Path) -> Result<Self, Error> {
-        Self::marked(session, shown, "<testsuite")
-    }
-
     /// Checks that a report can be written there. Reports of its kind have `mark` near their start. This
     /// creates no directory yet, since one may be that of `--out`, which must be new.
     ///
@@ -39,7 +31,7 @@ impl Report {
             Ok(file) if file.is_dir() => return Err(problem(ErrorKind::IsADirectory.into())),
             Ok(file) if !file.is_file() || own_stream(&file).is_some() => return Ok(Self(path)),
             Ok(file) if file.len() > 0 && !head(&path).map_err(problem)?.contains(mark) => {
-                let text = "it exists, and is no earlier report; move it, or name another";
+                let text = "it exists, and is no earlier report of misrule; move it, or name another";
                 return Err(Error::Usage(format!("output file {}: {text}", shown.display())));
             }
             _ => {}

@@ -23,5 +23,5 @@ pub fn junit(tested: &[Tested], program: &str) -> String {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Case { suite, name, seconds: *seconds, end }
     };
-    document(&tested.iter().map(case).collect::<Vec<_>>(), program)
+    document(&tested.iter().map(case).collect::<Vec<_>>())
 }
