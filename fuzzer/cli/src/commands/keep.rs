@@ -210,13 +210,15 @@ fn file_under_bug(
         let manifest = read_text(session, &source.ancestors().nth(3)?.join(MANIFEST)).ok()?;
         day_of(serde_json::from_str::<Value>(&manifest).ok()?["start"].as_str()?)
     };
-    let first_seen = Record::read(&session.at(source).with_file_name("")).and_then(|it| it.first_seen);
+    let record = Record::read(&session.at(source).with_file_name(""));
+    let (first_seen, known_as) = record.map_or_default(|it| (it.first_seen, it.bug));
     let as_found = source.with_file_name(AS_FOUND);
     let filing = Filing {
         schedule: kept.into(),
         as_found: (source.ends_with(MINIMIZED) && session.at(&as_found).exists()).then(|| as_found.into()),
         bug: arguments.bug.clone().unwrap_or(own_name),
         may_join: arguments.bug.is_none() && arguments.name.is_none(),
+        known_as,
         link: arguments.link.clone(),
         since: first_seen.or_else(started).unwrap_or_else(today),
     };

@@ -119,6 +119,7 @@ impl Closing<'_, '_> {
                 as_found: None,
                 bug: bug.to_owned(),
                 may_join: false,
+                known_as: None,
                 link: link.clone(),
                 since: self.today.to_owned(),
             };

@@ -25,6 +25,8 @@ pub struct Filing {
     pub bug: String,
     /// Whether an open bug that excuses the failure takes the place of that one.
     pub may_join: bool,
+    /// The bug that has excused the failure in its campaign.
+    pub known_as: Option<String>,
     /// The bug's place in a tracker.
     pub link: Option<String>,
     /// The day on which the failure was found.
@@ -101,8 +103,9 @@ impl Filing {
             return Ok(None);
         }
         // The servers of all campaigns share a directory, and their rules have only faults.
-        let may_join = self.may_join && !starts_programs;
-        let asked = all.iter().filter(|bug| bug.name == self.bug || (may_join && bug.state == State::Open));
+        let is_of_campaign = |bug: &BugFile| !starts_programs || self.known_as.as_ref() == Some(&bug.name);
+        let may_join = |bug: &BugFile| self.may_join && bug.state == State::Open && is_of_campaign(bug);
+        let asked = all.iter().filter(|bug| bug.name == self.bug || may_join(bug));
         let asked: Vec<Bug> = asked.map(|bug| bug.as_bug(loaded.target, from_ref(loaded))).collect();
         let excuse = case.as_ref().map_or_default(|case| bench(loaded).excuse(&asked, case));
         let unexcused = case.as_ref().filter(|_| excuse.bug().is_none());
