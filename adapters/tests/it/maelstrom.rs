@@ -52,7 +52,10 @@ fn an_open_bug_excuses_only_its_own_exception() {
     };
     let kept = folder.run(&format!("keep {} --name old", gate("KeyError")["id"].as_str().unwrap()));
     assert!(text(&kept.stdout).contains("KeyError in <module> at raise error"), "{kept:?}");
-    assert_eq!(gate("KeyError")["known"], true);
+    let again = gate("KeyError");
+    assert_eq!(again["known"], true);
+    let joined = folder.run(&format!("keep {} --json", again["path"].as_str().unwrap()));
+    assert_eq!(json(&joined)["bug"], "old");
     assert_eq!(gate("ZeroDivisionError")["known"], false);
 }
 
@@ -70,6 +73,27 @@ fn a_request_whose_thread_has_died_is_known_by_its_exception() {
     let failure = &told["failures"][0];
     assert_eq!(failure["detail"], "KeyError in handle at raise KeyError(7)", "{failure}");
     assert!(failure["message"].as_str().unwrap().contains("has died: KeyError: 7"), "{failure}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_timer_that_sends_nothing_hides_no_dropped_request() {
+    let folder = Folder::new("dropped");
+    for (handling, failure) in [("continue", "requests-are-answered"), ("time.sleep(3)", "")] {
+        let program = format!(
+            "import json, sys, threading, time\ndef tick():\n    while True: time.sleep(1)\n\
+             threading.Thread(target=tick).start()\nfor line in sys.stdin:\n    \
+             m = json.loads(line); body = m['body']\n    if body['msg_id'] == 2: {handling}\n    \
+             ok = dict(body, type=body['type'] + '_ok', in_reply_to=body['msg_id'])\n    \
+             print(json.dumps(dict(src=m['dest'], dest=m['src'], body=ok)), flush=True)\n"
+        );
+        folder.write("node.py", &program);
+        let mut command =
+            folder.command("fuzz echo --seed 1 --executions 5 --faults none --no-minimize --json");
+        let told = json(&command.args(["--set", "node=python3 -S node.py"]).output().unwrap());
+        assert_eq!(told["failures"][0]["property"].as_str().unwrap_or_default(), failure, "{told:#}");
+        assert_eq!(told["verdict"] == "pass", failure.is_empty(), "{told:#}");
+    }
 }
 
 #[test]

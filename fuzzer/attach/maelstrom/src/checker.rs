@@ -1,6 +1,6 @@
 //! Checks the properties that all workloads share, and reports the violations that the workload finds.
 
-use crate::execution::{AVAILABLE, Execution};
+use crate::execution::{AVAILABLE, Execution, SILENCE_MAX};
 use crate::node::{Nodes, View};
 use crate::process::{NodeError, STARTS};
 use crate::recovery::RecoveryDriver;
@@ -125,7 +125,7 @@ impl WorkloadChecker {
         broken.or_else(|| seen.views.iter().zip(0..).find_map(error)).or_else(|| self.unanswered(seen))
     }
 
-    /// Reports a request that must be answered, but never will be because all nodes are idle.
+    /// Reports a request that must be answered, but never will be because all nodes are idle or silent.
     fn unanswered(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
         let execution = self.execution.borrow();
         let (checker, property) = match execution.first_fault_at {
@@ -138,11 +138,10 @@ impl WorkloadChecker {
             .iter()
             .zip(0..)
             .find(|(view, _)| view.is_starting && execution.first_fault_at.is_none());
-        let open = execution.open.values().next();
-        if open.is_none() && starting.is_none()
-            || !seen.views.iter().all(View::is_idle)
-            || oldest_in_flight(seen, |_| true).is_some()
-        {
+        let is_idle = seen.views.iter().all(View::is_idle);
+        let open = if is_idle { execution.open.values().next() } else { execution.forgotten() };
+        let starting = starting.filter(|_| is_idle);
+        if open.is_none() && starting.is_none() || oldest_in_flight(seen, |_| true).is_some() {
             return None;
         }
         if let Some((_, node)) = starting {
@@ -156,7 +155,9 @@ impl WorkloadChecker {
         } else {
             ""
         };
-        let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open?.unanswered());
+        let state =
+            if is_idle { "are idle".to_owned() } else { format!("have been silent for {SILENCE_MAX:?}") };
+        let text = format!("{}: all nodes {state}, and no message is on its way{hint}", open?.unanswered());
         let views = bits(seen.up).map(|node| (node, &seen.views[usize::from(node)]));
         let (detail, remark) = dead_thread(seen.system, views).unwrap_or_default();
         Some(Violation { detail, ..Violation::new(checker, property, text + &remark) })

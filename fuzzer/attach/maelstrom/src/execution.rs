@@ -16,6 +16,10 @@ use std::time::Duration;
 pub(crate) const AVAILABLE: (&str, &str) =
     ("requests-succeed", "With availability=total, every request succeeds within 5 s, also in a partition.");
 
+/// Twice the timeout of a client, and more than any usual timeout of an election. Nodes that keep talking
+/// have no such limit, because a leader may lose a request with its office.
+pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(10);
+
 #[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
 pub(crate) struct Execution {
     pub(crate) workload: Box<dyn Workload>,
@@ -63,6 +67,8 @@ pub(crate) struct Execution {
     pub(crate) last_activity: Duration,
     /// In a recovery, up to when the next `wait` lets time pass.
     pub(crate) recovery: Option<Duration>,
+    /// How much time has passed since a node last sent a message to another node or to a service.
+    silence: Duration,
     /// How many messages have been sent.
     messages: u64,
     /// These two fields accumulate over all executions.
@@ -116,6 +122,7 @@ impl Execution {
             active: Duration::ZERO,
             last_activity: Duration::ZERO,
             recovery: None,
+            silence: Duration::ZERO,
             messages: 0,
             repeated: RepeatChecker::default(),
             counts: Counts::default(),
@@ -133,6 +140,9 @@ impl Execution {
     /// Counts a message that is sent now.
     pub(crate) fn stamp(&mut self, between_nodes: bool) -> Stamp {
         self.counts.sent(between_nodes);
+        if between_nodes {
+            self.silence = Duration::ZERO;
+        }
         self.messages += 1;
         let sent = self.clock.now();
         Stamp { id: self.messages, sent, due: sent + self.pace.latency(self.messages) }
@@ -240,12 +250,18 @@ impl Execution {
 
     /// Notes that `time` has passed with no message in flight. Requests time out, unless a node has crashed.
     pub(crate) fn keep_waiting(&mut self, time: Duration) {
+        self.silence += time;
         let awake = self.open.values_mut().filter(|open| self.paused >> open.invocation.node & 1 == 0);
         awake.for_each(|open| open.waited += time);
         let late = self.open.values().find(|open| open.waited > CLIENT_TIMEOUT && !self.has_crashed);
         if let Some(call) = late.map(|open| open.invocation.call) {
             self.time_out(call);
         }
+    }
+
+    /// A request on which no node has worked for [`SILENCE_MAX`], although timers may be running.
+    pub(crate) fn forgotten(&self) -> Option<&Open> {
+        self.open.values().find(|open| open.waited.min(self.silence) >= SILENCE_MAX)
     }
 
     /// A client has waited for as long as Maelstrom's do. A later reply is still checked.
