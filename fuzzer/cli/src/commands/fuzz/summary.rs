@@ -366,7 +366,10 @@ impl CampaignSummary<'_> {
             let _ = writeln!(out, "untested   {} (allowed, but never happened)", untested.join(", "));
         }
         out.push_str(&recovery_words(summary));
-        out.push_str(&request_words(summary.calls));
+        // Maelstrom programs have a line of their own, without the requests that their clients held back.
+        if self.0.servers.is_some() || summary.tally.traffic.requests.is_empty() {
+            out.push_str(&request_words(summary.calls));
+        }
         if let Some(servers) = self.0.servers.as_ref().filter(|_| summary.calls.asked > 0) {
             let [some, all] = [servers.overlapping, summary.calls.asked].map(grouped);
             let _ =

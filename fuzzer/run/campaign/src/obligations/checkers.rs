@@ -47,7 +47,8 @@ pub(super) fn specification(Counted { summary, followed, .. }: Counted<'_>) -> O
     } else if followed.was_idle() && given_up == 0 {
         obligation(
             0,
-            "the specification took no action: no node emitted an event, and no Step or Agrees needed one",
+            "the specification took no action: no node emitted an event, and no Step or Agrees needed one \
+             that is no Deviation",
         )
     } else {
         let reasons: Vec<&str> = reasons.iter().map(|(why, _)| *why).collect();

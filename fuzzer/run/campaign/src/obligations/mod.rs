@@ -40,7 +40,10 @@ impl Counted<'_> {
     pub(crate) fn so_far(self) -> Account {
         let mut obligations = checkers::decided(self);
         obligations.extend(checkers::specification(self));
-        obligations.extend(workload::requests(self));
+        // Until an execution has ended, the counts are those of the few requests in kept schedules.
+        if self.summary.executions > 0 {
+            obligations.extend(workload::requests(self));
+        }
         obligations.extend(workload::goals(self));
         obligations.extend(faults::effective(self));
         obligations.extend(self.steady.into_iter().flat_map(SteadyExecution::obligations));

@@ -7,7 +7,7 @@ use crate::verdict::{Demand, Obligation};
 use misrule_engine::Combination;
 use misrule_report::terminal::grouped;
 use misrule_search::{Outcome, Summary};
-use misrule_world::{ChoiceKind, Requests};
+use misrule_world::{ChoiceKind, FaultProfile, Requests};
 use std::collections::BTreeMap;
 
 /// Faults keep a sound target from serving many requests. So a kind that was never served is suspect only if,
@@ -52,7 +52,10 @@ pub(super) fn requests(counted: Counted<'_>) -> Vec<Obligation> {
     let kinds = kinds_of_requests(counted);
     let asked: u64 = kinds.values().map(|(asked, _)| asked).sum();
     let served: u64 = kinds.values().map(|(_, served)| served).sum();
-    let advice = "try --faults none, and check how the nodes reply";
+    let advice = match counted.plan.search.faults {
+        FaultProfile::None => "check how the nodes reply",
+        _ => "try --faults none, and check how the nodes reply",
+    };
     let lack = match served {
         0 => format!("no request of a client ever succeeded ({} asked); {advice}", grouped(asked)),
         _ => format!(
