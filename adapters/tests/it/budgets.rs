@@ -229,7 +229,8 @@ fn an_interrupted_minimize_keeps_the_best_so_far() {
 /// A campaign on a target inside this program, one of whose steps never returns.
 fn time_ends_a_hang(workers: u32) {
     let folder = Folder::new(&format!("budgets-hangs-{workers}"));
-    let line = "fuzz canary-passes --set misbehaves=hangs --seed 1 --time 300ms --hang-after 1h --json";
+    // On a busy machine, a worker takes over a second to start and to reach that step.
+    let line = "fuzz canary-passes --set misbehaves=hangs --seed 1 --time 2s --hang-after 1h --json";
     let output = ended(start(folder.command(&format!("{line} --workers {workers}"))));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(json(&output).is_object());
