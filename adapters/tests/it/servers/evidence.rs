@@ -86,6 +86,16 @@ fn tests_that_pass_every_other_time_have_not_recovered() {
 
 #[test]
 #[ignore = "slow"]
+fn the_headline_of_failing_tests_has_their_reason() {
+    let tests =
+        "echo >>count; [ $(wc -l <count) -le 1 ] || { echo Assertion failed: lost; echo 1 test; exit 1; }";
+    let told = json(&application(&[("tests.sh", tests)]).on_steps("replay --json", "kill 3; recover 1,2,3"));
+    let headline = told["message"].as_str().and_then(|message| message.lines().next());
+    assert!(headline.is_some_and(|line| line.ends_with("Assertion failed: lost")), "{told:#}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_campaign_reports_failures_of_one_property_that_need_other_faults() {
     let checker = r#"grep -qE '"(kill|pause)"' && echo '{"verdict":"fail","property":"ships"}' ||
         echo '{"verdict":"pass"}'"#;

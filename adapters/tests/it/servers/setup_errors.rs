@@ -8,7 +8,12 @@ use std::fs;
 #[ignore = "slow"]
 fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
     for (name, value, code, words) in [
-        ("node", "sh -c 'echo no such flag; exit 2'", 65, "exit code 2; the end of its log:\nno such flag"),
+        (
+            "node",
+            "sh -c 'echo no such flag; exit 2'",
+            65,
+            "exit code 2; the last line of its log: no such flag",
+        ),
         ("node", "sh -c 'seq -f %099g 200; echo last; exit 2'", 65, "0200\nlast"),
         ("node", "sh -c 'echo panic: why; seq -f %099g 200; exit 2'", 65, "its log says: panic: why"),
         ("node", "perl -e 'syscall(300)'", 65, "it has tried fanotify_init, which misrule lacks"),

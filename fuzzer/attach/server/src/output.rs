@@ -116,9 +116,9 @@ impl Output {
         {
             end = format!("\n{line:.300}{end}");
         }
-        // The reason may stand before a long stack.
-        let headline = lines.next().map_or_default(|_| self.headline());
-        format!("{headline}; the end of its log:{end}")
+        // A headline is the first line of a message, so that must have the reason.
+        let headline = self.headline();
+        if self.tail.len() == 1 { headline } else { format!("{headline}\nThe end of its log:{end}") }
     }
 
     /// The line that most likely says why the program has ended, to append to an error.

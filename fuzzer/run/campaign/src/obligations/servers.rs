@@ -68,8 +68,8 @@ fn own_checks(counts: &ServerCounts, plan: &Plan<'_>) -> Option<Obligation> {
         }
         "" => (
             "tests",
-            "no `always` assertion was evaluated, and no command of a template succeeded; if there are \
-             `tests`, they never passed or never talked to a server, as when all are skipped",
+            "your tests never passed or never talked to a server, as when all are skipped, and no `always` \
+             assertion or command of a test template has checked anything either",
         ),
         _ => ("checker", "the checker never passed a history in which an operation had succeeded"),
     };
