@@ -88,10 +88,10 @@ fn tests_that_pass_every_other_time_have_not_recovered() {
 #[ignore = "slow"]
 fn the_headline_of_failing_tests_has_their_reason() {
     let tests =
-        "echo >>count; [ $(wc -l <count) -le 1 ] || { echo Assertion failed: lost; echo 1 test; exit 1; }";
+        "echo >>count; [ $(wc -l <count) -le 2 ] || { echo Assertion failed; echo 1 test; exit 1; }";
     let told = json(&application(&[("tests.sh", tests)]).on_steps("replay --json", "kill 3; recover 1,2,3"));
     let headline = told["message"].as_str().and_then(|message| message.lines().next());
-    assert!(headline.is_some_and(|line| line.ends_with("Assertion failed: lost")), "{told:#}");
+    assert!(headline.is_some_and(|line| line.ends_with("Assertion failed")), "{told:#}");
 }
 
 #[test]

@@ -337,10 +337,10 @@ fn the_log_of_a_server_that_cannot_start_is_printed_once() {
     project.guard(PUT);
     project.write("corpus/server/b.schedule", &project.read(GUARD));
     project.write("corpus/server/c.schedule", &project.read(GUARD).replace("[s]", "[other]"));
-    project.write("s.py", "import sys\nprint('reading')\nprint('no settings for', sys.argv[1])\nsys.exit(3)");
+    project.write("s.py", "import sys\nprint('reading for', sys.argv[1])\nprint('no settings')\nsys.exit(3)");
     let output = project.run("regress --workers 1");
     let printed = text(&output.stdout) + &text(&output.stderr);
-    let counts = ["no settings for s", "no settings for other"].map(|line| printed.matches(line).count());
+    let counts = ["reading for s", "reading for other"].map(|line| printed.matches(line).count());
     assert_eq!((output.status.code(), counts), (Some(65), [1, 1]), "{printed}");
 }
 
