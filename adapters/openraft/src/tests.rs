@@ -94,7 +94,7 @@ impl Checker<Openraft> for Stops {
 /// Whatever it was that the disk refused, the library hears of it, and gives up.
 #[test]
 #[ignore = "slow"]
-fn no_error_of_the_disk_is_lost() {
+fn nightly_no_error_of_the_disk_is_lost() {
     let target = target("twin", |setup| Ok((Openraft::new(setup)?, Stops)));
     let refuse: Also = |node, rng| match rng.below(5) {
         0 => Choice::Disk { node, outcome: DiskOutcome::SyncFails, at: 1 },

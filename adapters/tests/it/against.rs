@@ -55,7 +55,7 @@ fn a_schedule_that_has_drifted_is_repaired_on_the_base() {
 
 #[test]
 #[ignore = "slow"]
-fn a_failure_is_new_unless_the_base_shows_the_same_bug() {
+fn nightly_a_failure_is_new_unless_the_base_shows_the_same_bug() {
     for (edit, says) in [
         ("/^set bug=/d", "passes these steps"),
         // This bug breaks the same property, but needs a crash.
@@ -71,7 +71,7 @@ fn a_failure_is_new_unless_the_base_shows_the_same_bug() {
 
 #[test]
 #[ignore = "slow"]
-fn an_open_bug_excuses_no_failure_that_has_come_with_the_change() {
+fn nightly_an_open_bug_excuses_no_failure_that_has_come_with_the_change() {
     let flags = "--set bug=ignore-no-vote --steps 3000 --workers 1 --conformance off";
     for (edit, verdict) in [("", "pass"), ("s/ Prepare / Invite /", "pass"), ("/^set bug=/d", "fail")] {
         let folder = with_base(edit);
@@ -97,7 +97,7 @@ fn a_long_schedule_that_meets_another_bug_on_the_base_is_inconclusive() {
 
 #[test]
 #[ignore = "slow"]
-fn a_failure_keeps_its_minimal_schedule_when_the_base_answers_after_the_time() {
+fn nightly_a_failure_keeps_its_minimal_schedule_when_the_base_answers_after_the_time() {
     let waits = "case \"$*\" in *--repair*) sleep 7 ;; esac";
     let edits = "[ \"$1\" != regress ] || sed -i '/^set bug=/d' \"$2\"";
     let folder = with_script(&format!("{waits}\n{edits}\nexec '{PROGRAM}' \"$@\""));

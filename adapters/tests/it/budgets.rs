@@ -266,7 +266,7 @@ fn a_long_search_in_a_step_ends_with_the_time() {
 /// The same flags give a failure with `misbehaves=hangs`, so these reach the search.
 #[test]
 #[ignore = "slow"]
-fn a_long_search_in_a_step_is_no_hang() {
+fn nightly_a_long_search_in_a_step_is_no_hang() {
     let folder = Folder::new("budgets-searches");
     let schedule = crate::regress::misbehaving("searches", "expect pass");
     folder.write("long.schedule", schedule);

@@ -131,7 +131,7 @@ fn schedules_of_7a93cb2_keep_their_verdicts_and_trace_hashes() {
 
 #[test]
 #[ignore = "slow"]
-fn migrating_changes_no_replay_and_loses_no_comment() {
+fn nightly_migrating_changes_no_replay_and_loses_no_comment() {
     for release in ["fe8df99", "0101add"] {
         let folder = Folder::new(&format!("migrate-{release}"));
         let (files, replays) = replay_all(release, &folder);

@@ -39,7 +39,7 @@ fn assert_agree(folder: &Folder, schedule: &str) -> Value {
 
 #[test]
 #[ignore = "slow"]
-fn equal_seeds_and_budgets_give_equal_files_for_any_number_of_workers() {
+fn nightly_equal_seeds_and_budgets_give_equal_files_for_any_number_of_workers() {
     for (number, line) in [SEVERAL, &SEVERAL.replace("--stop-after 0", "")].into_iter().enumerate() {
         let [alone, crowd] = [0, 4].map(|workers| {
             let folder = Folder::new(&format!("equal-{number}-{workers}"));

@@ -56,7 +56,7 @@ fn workers_and_resuming_need_no_file_and_change_no_result() {
 
 #[test]
 #[ignore = "needs redis-server"]
-fn a_machine_that_joins_gets_the_counterexample_from_the_server() {
+fn nightly_a_machine_that_joins_gets_the_counterexample_from_the_server() {
     let folder = of_target("small-raft", "join");
     let server = Server::start(&folder);
     let line = format!("{STALE_VOTE} --follow stale-vote.txt --workers 1 --join {}", server.url("votes"));

@@ -136,7 +136,7 @@ fn the_history_of_a_failure_is_checked_alone() {
 /// Each record fills a block, so with large blocks a few late entries grow the disks by much.
 #[test]
 #[ignore = "slow"]
-fn large_blocks_do_not_count_as_unbounded_growth() {
+fn nightly_large_blocks_do_not_count_as_unbounded_growth() {
     let line =
         "fuzz kv --contract block=65536 --liveness always --steps 30000 --seed 1 --workers 0 --no-minimize";
     Folder::new("kv-blocks").expect(line, 0);

@@ -124,7 +124,7 @@ fn a_seed_that_kills_its_process_is_one_failure() {
 
 #[test]
 #[ignore = "slow"]
-fn a_failing_seed_ends_the_campaign_before_a_large_corpus_is_replayed() {
+fn nightly_a_failing_seed_ends_the_campaign_before_a_large_corpus_is_replayed() {
     let folder = Folder::new("seeds-first");
     let fuzz = "fuzz two-phase-commit --no-explain --json --corpus seeds";
     folder.run(&format!("{fuzz} --strategy frontier --seed 1 --steps 20000"));

@@ -29,7 +29,7 @@ fn found(given: &[(&str, &str)], faults: FaultProfile) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn transactions_on_a_ring_show_what_single_keys_do_not() {
+fn nightly_transactions_on_a_ring_show_what_single_keys_do_not() {
     let bug = ("bug", "validated-before-commit");
     let cycle = [bug, ("workload", "cycle"), ("keys", "5")];
     assert_eq!(found(&cycle, FaultProfile::None), vec!["ring-intact"; SEEDS as usize]);

@@ -56,7 +56,7 @@ fn broken(history: &History) -> History {
 
 #[test]
 #[ignore = "slow"]
-fn what_fifty_clients_saw_is_decided() {
+fn nightly_what_fifty_clients_saw_is_decided() {
     for (seed, faults) in [(5, FaultProfile::None), (2, FaultProfile::Light), (3, FaultProfile::Default)] {
         let history = seen(seed, faults);
         assert_eq!(verdict(&history), Verdict::Pass, "{faults:?}");

@@ -208,7 +208,7 @@ fn a_read_by_lease_is_stale() {
 /// A leader that votes no more confirms reads without asking the one node that votes.
 #[test]
 #[ignore = "slow"]
-fn a_leader_that_votes_no_more_confirms_reads() {
+fn nightly_a_leader_that_votes_no_more_confirms_reads() {
     let given = [("membership", "single"), ("leaver-steps-down", "off"), ("history", "off")];
     finds_nothing_but(UNASKED, &given, "fifo", 200);
 }

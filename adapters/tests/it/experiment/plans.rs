@@ -102,7 +102,7 @@ fn comparisons_are_as_they_were_registered() {
 
 #[test]
 #[ignore = "slow"]
-fn the_comparison_of_strategies_can_run() {
+fn nightly_the_comparison_of_strategies_can_run() {
     let planned = dry_run("benches/experiments/strategies.toml");
     assert_eq!(planned["cells"].as_array().unwrap().len(), 12 * 3);
 }

@@ -65,7 +65,7 @@ fn an_application_restarts_after_an_exit_but_must_stay_up() {
 
 #[test]
 #[ignore = "slow"]
-fn tests_may_fail_during_faults_but_not_before_or_after() {
+fn nightly_tests_may_fail_during_faults_but_not_before_or_after() {
     // The run with this number misbehaves. Step 0 has the first two.
     let suite = |run: &str, act: &str| {
         let script = format!("echo >>count\nif [ $(wc -l <count) {run} ]; then echo broken; {act}; fi");
@@ -192,7 +192,7 @@ fn an_error_that_may_hide_a_failure_has_a_schedule() {
 
 #[test]
 #[ignore = "slow"]
-fn rounds_of_crash_points_do_not_undo_a_raised_weight() {
+fn nightly_rounds_of_crash_points_do_not_undo_a_raised_weight() {
     let store = Store::moody("");
     let flags = "--executions 24 --strategy rounds --liveness never --faults kill=2000 --workers 1";
     let told = json(&store.fuzz(flags));

@@ -30,7 +30,7 @@ fn traceback(exception: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn a_crash_loop_is_known_by_its_role_and_its_exception() {
+fn nightly_a_crash_loop_is_known_by_its_role_and_its_exception() {
     let fingerprint = |role: &str, node: u8, exception: &str| {
         let store = application(&[(&format!("{role}.sh"), &format!("{}; exit 1", traceback(exception)))]);
         let told = json(&store.on_steps("replay --json", &format!("timer 1 1s; kill {node}; recover 1,2,3")));
@@ -87,8 +87,7 @@ fn tests_that_pass_every_other_time_have_not_recovered() {
 #[test]
 #[ignore = "slow"]
 fn the_headline_of_failing_tests_has_their_reason() {
-    let tests =
-        "echo >>count; [ $(wc -l <count) -le 2 ] || { echo Assertion failed; echo 1 test; exit 1; }";
+    let tests = "echo >>count; [ $(wc -l <count) -le 2 ] || { echo Assertion failed; echo 1 test; exit 1; }";
     let told = json(&application(&[("tests.sh", tests)]).on_steps("replay --json", "kill 3; recover 1,2,3"));
     let headline = told["message"].as_str().and_then(|message| message.lines().next());
     assert!(headline.is_some_and(|line| line.ends_with("Assertion failed")), "{told:#}");
@@ -110,7 +109,7 @@ fn a_campaign_reports_failures_of_one_property_that_need_other_faults() {
 
 #[test]
 #[ignore = "slow"]
-fn a_failure_that_an_earlier_release_has_recorded_without_evidence_is_still_that_failure() {
+fn nightly_a_failure_that_an_earlier_release_has_recorded_without_evidence_is_still_that_failure() {
     let store = application(&[("worker.sh", "exit 3")]);
     store.on_steps("replay", "timer 1 1s; kill 3; recover 1,2,3");
     let path = store.folder.path().join("steps.schedule");

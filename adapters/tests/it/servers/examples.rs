@@ -39,7 +39,7 @@ fn example_fails(folder: &Folder, name: &str, flags: &str, property: &str) -> St
 
 #[test]
 #[ignore = "needs etcd"]
-fn a_new_project_passes_and_etcd_fails_without_its_syncs() {
+fn nightly_a_new_project_passes_and_etcd_fails_without_its_syncs() {
     let folder = Folder::new("etcd");
     assert!(folder.run("new cluster --kind server").status.success());
     for line in ["regress --neighbors 1", "check etcd --executions 1 --steps 10 --set nodes=1"] {
@@ -132,7 +132,7 @@ fn with_library_of_nats(name: &str) -> Folder {
 
 #[test]
 #[ignore = "needs nats-server and pip"]
-fn nats_keeps_its_messages_without_faults() {
+fn nightly_nats_keeps_its_messages_without_faults() {
     let folder = with_library_of_nats("nats-keeps");
     let run = example(&folder, "nats");
     let told =
@@ -163,7 +163,7 @@ fn outcome(run: impl Fn(&str) -> Output, line: &str) -> String {
 
 #[test]
 #[ignore = "needs etcd and etcdctl"]
-fn etcd_keeps_its_api_and_its_elections_unless_it_skips_its_syncs() {
+fn nightly_etcd_keeps_its_api_and_its_elections_unless_it_skips_its_syncs() {
     let folder = Folder::new("etcd-api");
     let run = example(&folder, "etcd-api");
     let spec = "--spec Elections.tla --view Roles --view Terms --view Ballots";

@@ -103,7 +103,7 @@ fn the_minimizer_prefers_a_plain_crash_to_a_failpoint() {
 
 #[test]
 #[ignore = "slow"]
-fn neither_snapshots_nor_workers_change_a_campaign_of_servers() {
+fn nightly_neither_snapshots_nor_workers_change_a_campaign_of_servers() {
     let store = racy(&[]);
     let [first, others @ ..] = ["--workers 0", "--workers 0 --snapshots off", "--workers 2"].map(|flags| {
         let harmless = "--faults stall=0,disk=0,kill=0,pause=0,crash=0,failpoint=20,stop=20";

@@ -112,7 +112,7 @@ fn a_disk_error_excuses_only_the_exit_that_follows_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_campaign_injects_and_counts_the_faults_that_it_is_asked_for() {
+fn nightly_a_campaign_injects_and_counts_the_faults_that_it_is_asked_for() {
     let drawn = |flags: &str| {
         let store = Store::moody("").with("jumps", &60);
         let summary = json(&store.fuzz(&format!("--workers 1 --steps 400 {flags}")));

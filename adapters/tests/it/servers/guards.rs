@@ -169,7 +169,7 @@ fn a_kept_failure_keeps_the_settings_of_the_command_line() {
 
 #[test]
 #[ignore = "slow"]
-fn the_base_of_a_server_is_the_project_before_the_change() {
+fn nightly_the_base_of_a_server_is_the_project_before_the_change() {
     let (project, base) = (Project::new("changed"), Project::new("base"));
     project.describe(1, "lazy");
     let gate = || {
@@ -357,7 +357,7 @@ fn a_foreign_schedule_names_its_tables_and_does_not_quote_them() {
 
 #[test]
 #[ignore = "slow"]
-fn an_open_bug_that_needs_a_power_loss_excuses_no_failure_without_one() {
+fn nightly_an_open_bug_that_needs_a_power_loss_excuses_no_failure_without_one() {
     let project = Project::new("open-bug");
     project.describe(1, "lazy");
     let fuzz = |flags: &str| json(&project.run(&format!("fuzz s --workers 1 --steps-max 30 --json {flags}")));
@@ -403,7 +403,7 @@ fn nightly_a_bug_that_needs_any_restart_excuses_its_kills_and_losses_of_power() 
 
 #[test]
 #[ignore = "slow"]
-fn a_fixed_bug_is_closed_although_its_schedule_has_drifted() {
+fn nightly_a_fixed_bug_is_closed_although_its_schedule_has_drifted() {
     let project = Project::new("drifted-fix");
     project.guard(&format!("crash 1; restart 1; {PUT}; crash 1"));
     project.write(

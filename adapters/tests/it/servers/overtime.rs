@@ -248,7 +248,7 @@ fn a_failure_that_is_only_counted_gets_no_overtime() {
 
 #[test]
 #[ignore = "slow"]
-fn late_data_is_not_counted_as_a_known_loss_before_or_after_a_resume() {
+fn nightly_late_data_is_not_counted_as_a_known_loss_before_or_after_a_resume() {
     let store = after_kills(2);
     store.fuzz(&format!("{ONLY_KILLS} --executions 8 --steps-max 28 --out run"));
     // The campaign must remember that an overtime has withdrawn a verdict.

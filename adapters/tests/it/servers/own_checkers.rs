@@ -165,7 +165,7 @@ fn a_campaign_minimizes_own_arguments_and_saves_what_the_checker_read() {
 
 #[test]
 #[ignore = "slow"]
-fn crash_points_go_to_a_rare_operation_too() {
+fn nightly_crash_points_go_to_a_rare_operation_too() {
     let operations = json!({ "common": { "weight": 100 }, "rare": {}, "dump": { "when": "end" } });
     let store = checked_by(&prints(&json!({ "verdict": "pass" }))).with("operations", &operations);
     let output = store.fuzz("--executions 20 --faults crash=80 --workers 1 --out run");

@@ -16,7 +16,7 @@ fn reach(store: &Store, stages: &[&str], flags: &str) -> (Option<i32>, Value) {
 
 #[test]
 #[ignore = "slow"]
-fn a_scenario_sets_the_failpoint_that_it_names() {
+fn nightly_a_scenario_sets_the_failpoint_that_it_names() {
     let stages = ["answer put at a", "function put at a", "failpoint store_value at a", "answer get at a"];
     let (code, told) = reach(&racy(&[]), &stages, "--executions 200 --faults stall=0,disk=0");
     assert_eq!((code, &told["failures"][0]["property"]), (Some(1), &json!("linearizable")), "{told}");
@@ -37,7 +37,7 @@ fn calls_and_lines_of_one_step_match_in_their_order() {
 /// A worker starts the server to learn this goal, while its first order waits in the pipe.
 #[test]
 #[ignore = "slow"]
-fn a_stage_is_a_line_of_the_log_or_a_goal_of_the_project() {
+fn nightly_a_stage_is_a_line_of_the_log_or_a_goal_of_the_project() {
     let store = Store::moody("").with("goals", &json!({ "starts": "^slow" }));
     let node = format!(
         "sh -c 'echo slow start; i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; exec {}'",

@@ -6,7 +6,7 @@ use std::fs;
 
 #[test]
 #[ignore = "slow"]
-fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
+fn nightly_what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
     for (name, value, code, words) in [
         (
             "node",

@@ -20,14 +20,14 @@ fn snapshots(store: &Store, flags: &str) -> Value {
 
 #[test]
 #[ignore = "slow"]
-fn a_copy_keeps_what_a_fork_loses_and_shares_nothing() {
+fn nightly_a_copy_keeps_what_a_fork_loses_and_shares_nothing() {
     let counts = snapshots(&tangled(""), "--executions 12 --snapshots compare");
     assert!(counts["off"].is_null() && counts["compared"].as_u64() >= Some(8), "{counts}");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_copy_keeps_watches_semaphores_queues_and_terminals() {
+fn nightly_a_copy_keeps_watches_semaphores_queues_and_terminals() {
     let counts = snapshots(&tangled("collects"), "--executions 12 --snapshots compare");
     assert!(counts["off"].is_null() && counts["compared"].as_u64() >= Some(8), "{counts}");
 }
@@ -41,7 +41,7 @@ fn a_failure_that_only_a_copy_has_is_none() {
 
 #[test]
 #[ignore = "slow"]
-fn the_minimizer_and_crash_states_begin_from_copies() {
+fn nightly_the_minimizer_and_crash_states_begin_from_copies() {
     let store = tangled("").with("workload", &"none").with("checker", &"sh check.sh");
     let store = store.with("operations", &json!({ "ask": {}, "dump": { "when": "end" } }));
     let requests = json!({ "ask": { "send": "GET /origin" }, "dump": { "send": "GET /0" } });
@@ -77,7 +77,7 @@ fn crash_states_restarts_a_single_server_once_from_each_disk_and_still_finds_a_l
 
 #[test]
 #[ignore = "slow"]
-fn the_minimizer_and_crash_states_trust_no_failure_that_only_a_copy_has() {
+fn nightly_the_minimizer_and_crash_states_trust_no_failure_that_only_a_copy_has() {
     let store = tangled("tells");
     let get = "request 1 get k0 client=1; timer 1 replies";
     let output = store.on_steps("crash-states server --json --schedule", &format!("{get}; {get}"));

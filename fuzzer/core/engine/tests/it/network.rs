@@ -124,7 +124,7 @@ fn elections(contract: &str, faults: FaultProfile) -> (usize, usize) {
 
 #[test]
 #[ignore = "slow"]
-fn leaders_change_less_often_where_clocks_and_delays_are_bounded() {
+fn nightly_leaders_change_less_often_where_clocks_and_delays_are_bounded() {
     let bounded = "fifo,clock=within-10%,delay=3";
     let ((free, few), (stable, many)) =
         (elections("fifo", FaultProfile::None), elections(bounded, FaultProfile::None));

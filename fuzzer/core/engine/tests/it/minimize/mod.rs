@@ -87,7 +87,7 @@ fn a_number_goes_below_its_default_only_where_the_target_promises_to_survive_tha
 
 #[test]
 #[ignore = "slow"]
-fn a_number_that_keeps_every_schedule_long_is_lowered_before_the_budget_ends() {
+fn nightly_a_number_that_keeps_every_schedule_long_is_lowered_before_the_budget_ends() {
     let mut target = relay();
     target.settings.retain(|setting| setting.name != "batch");
     let target = target

@@ -247,7 +247,7 @@ impl Random {
 
 #[test]
 #[ignore = "slow"]
-fn every_line_fits() {
+fn nightly_every_line_fits() {
     let mut random = Random(0);
     // Wide enough to show a line that is too long, and to tell how long it is.
     let mut terminal = vt100::Parser::new(2.try_into().unwrap(), 300.try_into().unwrap(), 0);
