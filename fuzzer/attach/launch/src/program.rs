@@ -28,9 +28,6 @@ const DEFAULT_ENV: [(&str, &str); 7] = [
     ("UV_USE_IO_URING", "0"),
 ];
 
-/// Containers often set this variable. A Python program may then work without ever flushing its output.
-const UNBUFFERED: &str = "PYTHONUNBUFFERED";
-
 /// The file extensions of scripts.
 const SCRIPTS: [&str; 9] = [".py", ".js", ".mjs", ".ts", ".rb", ".pl", ".lua", ".php", ".jar"];
 
@@ -91,7 +88,6 @@ impl Program {
         let mut command = if is_traced { misrule_tracer::command(program) } else { Command::new(program) };
         command.args(&self.words[first..]);
         command.env_clear().envs(common_variables()).envs(DEFAULT_ENV);
-        command.envs(std::env::var_os(UNBUFFERED).map(|value| (UNBUFFERED, value)));
         command
     }
 
