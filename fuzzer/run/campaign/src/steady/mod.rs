@@ -169,10 +169,11 @@ impl SteadyExecution {
     pub(crate) fn obligations(&self) -> impl Iterator<Item = Obligation> {
         let unmet = |name, lack: &str| Obligation::unmet(name, format!("steady execution: {lack}"));
         let unavailable = self.unmet_availability().map(|least| {
-            let part = if self.is_stopped() { " before it was stopped, which decides nothing" } else { "" };
-            let share = self.share();
-            let lack =
-                format!("{share:.4} of the requests succeeded{part}, and --availability asks for {least}");
+            let lack = if self.is_stopped() {
+                format!("--availability asks for {least}, but it was stopped too early; raise --time-limit")
+            } else {
+                format!("{:.4} of the requests succeeded, and --availability asks for {least}", self.share())
+            };
             unmet("availability", &lack)
         });
         let inconclusive = match self.end {
