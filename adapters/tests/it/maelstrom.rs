@@ -98,6 +98,21 @@ fn a_timer_that_sends_nothing_hides_no_dropped_request() {
 
 #[test]
 #[ignore = "slow"]
+fn a_guard_that_the_time_limit_cuts_short_has_not_passed() {
+    let folder = Folder::new("late-guard");
+    let node = "set node=sleep 600\nset time=real";
+    let guard =
+        format!("misrule schedule 7\ntarget echo 0.2.0\n{node}\ncontract reorder\nseed 1\nexpect pass\n");
+    folder.write("corpus/echo/a.schedule", guard);
+    folder.write("corpus/echo/a.bug.toml", "format = 2\nstate = 'fixed'\nschedules = ['a.schedule']\n");
+    let mut command = folder.command("fuzz echo --time 1s --set time=real --waive executions --json");
+    let told = json(&command.args(["--set", "node=sleep 600"]).output().unwrap());
+    assert!(told["verdict"] == "unknown" && told.to_string().contains("ended before corpus"), "{told:#}");
+    assert_eq!(told["bugs"].as_array().map(Vec::len), Some(0), "{told:#}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn gossip_every_five_seconds_is_in_time() {
     passes("gossip-every-5-seconds.py", "g-counter");
 }

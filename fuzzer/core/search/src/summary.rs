@@ -62,6 +62,8 @@ pub struct Summary {
     pub gone: BTreeSet<String>,
     /// The entries that are to pass, and have checked nothing: they have drifted, or were inconclusive.
     pub idle_guards: BTreeSet<String>,
+    /// Those that have run to their end, and passed.
+    pub passed_guards: BTreeSet<String>,
     /// The counts of seed replays.
     pub seeds: SeedCounts,
     /// Where the seeds behave otherwise than recorded.
@@ -133,6 +135,7 @@ impl Summary {
         self.exhausted |= other.exhausted;
         self.gone.extend(other.gone.iter().cloned());
         self.idle_guards.extend(other.idle_guards.iter().cloned());
+        self.passed_guards.extend(other.passed_guards.iter().cloned());
         self.seeds.add(other.seeds);
         self.diff.add(&other.diff);
         self.covered.add(&other.covered);

@@ -238,8 +238,10 @@ impl TaskRunner<'_> {
             self.result.summary.gone.insert(entry.name.clone());
         }
         let is_idle = !replay.drift.is_empty() || replay.inconclusive().is_some();
-        if entry.expect == Expectation::Pass && replay.violation.is_none() && is_idle {
-            self.result.summary.idle_guards.insert(entry.name.clone());
+        if entry.expect == Expectation::Pass && replay.violation.is_none() {
+            let summary = &mut self.result.summary;
+            let guards = if is_idle { &mut summary.idle_guards } else { &mut summary.passed_guards };
+            guards.insert(entry.name.clone());
         }
         if let Some((expected, now)) = expected.zip(replay.violation.as_ref()) {
             let detail = if now.detail.is_empty() { String::new() } else { format!(" ({})", now.detail) };

@@ -11,24 +11,24 @@ use std::collections::BTreeSet;
 #[derive(Default)]
 pub(crate) struct Replayed {
     gone: BTreeSet<String>,
-    idle_guards: BTreeSet<String>,
+    passed_guards: BTreeSet<String>,
 }
 
 impl Replayed {
     pub(crate) fn of(summary: &Summary) -> Self {
-        Self { gone: summary.gone.clone(), idle_guards: summary.idle_guards.clone() }
+        Self { gone: summary.gone.clone(), passed_guards: summary.passed_guards.clone() }
     }
 }
 
 /// The status of each bug, after these failures. `open` has those that excuse failures. A bug does not count
-/// as fixed if one of its guards has checked nothing, so it is left out then.
+/// as fixed before all its guards have passed, so it is left out until then.
 pub(crate) fn standing(
     files: &[BugFile],
     open: &[Bug],
     failures: &[Failure],
     replayed: &Replayed,
 ) -> Vec<BugStatus> {
-    let Replayed { gone, idle_guards } = replayed;
+    let Replayed { gone, passed_guards } = replayed;
     let one = |file: &BugFile| {
         let name = file.name.clone();
         let is_of_entry = |failure: &Failure| {
@@ -44,7 +44,8 @@ pub(crate) fn standing(
         };
         let excused = failures.iter().filter(|failure| failure.excuse.bug() == Some(&name));
         let count = excused.map(|failure| failure.count).sum();
-        let is_unproven = state == Stage::Fixed && idle_guards.iter().any(|path| file.lists(path));
+        let passed = passed_guards.iter().filter(|path| file.lists(path)).count();
+        let is_unproven = state == Stage::Fixed && passed < file.schedules.len();
         (!is_unproven).then(|| BugStatus {
             name,
             state,

@@ -117,9 +117,10 @@ impl Corpus {
         self.files.iter().map(|kept| &kept.file).filter(|file| bug.lists(&file.name))
     }
 
-    /// How many schedules run.
-    pub(crate) fn runnable(&self) -> usize {
-        self.files.len()
+    /// The names of the schedules that can run, and are to pass.
+    pub(crate) fn guards(&self) -> impl Iterator<Item = &String> {
+        let is_guard = |file: &&CorpusFile| file.header().is_some_and(|it| it.expect == Expectation::Pass);
+        self.files.iter().map(|kept| &kept.file).filter(is_guard).map(|file| &file.name)
     }
 
     /// The bugs that excuse failures. A bug whose schedules have all become guards does not, whatever its

@@ -6,7 +6,7 @@ use crate::verdict::{Demand, Obligation, new_failures};
 use misrule_engine::bugs::{Excuse, OnBase};
 use misrule_engine::{Failure, Source};
 use misrule_files::failures::Saved;
-use misrule_search::Outcome;
+use misrule_search::{Outcome, Summary};
 
 /// With fewer executions, their share says little.
 const EXECUTIONS_MIN: u64 = 20;
@@ -23,13 +23,15 @@ pub(super) fn obligations(outcome: &Outcome, corpus: &Corpus) -> Vec<Obligation>
 }
 
 fn guards(outcome: &Outcome, corpus: &Corpus) -> Option<Obligation> {
-    let idle = &outcome.summary.idle_guards;
-    let all = (corpus.runnable() + corpus.unrun.len()) as u64;
+    let Summary { idle_guards: idle, passed_guards: passed, .. } = &outcome.summary;
+    let all = (corpus.guards().count() + corpus.unrun.len()) as u64;
     let drifted =
         idle.iter().map(|path| format!("{path} has drifted or is inconclusive; run `regress --repair`"));
-    let reasons: Vec<String> = corpus.unrun.iter().cloned().chain(drifted).collect();
+    let late = corpus.guards().find(|name| !idle.contains(*name) && !passed.contains(*name));
+    let late = late.map(|name| format!("the campaign ended before {name} did; give it more time"));
+    let reasons: Vec<String> = corpus.unrun.iter().cloned().chain(drifted).chain(late).collect();
     let lack = format!("not every kept schedule was checked: {}", reasons.join("; "));
-    let checked = all.saturating_sub(reasons.len() as u64);
+    let checked = corpus.guards().filter(|name| passed.contains(*name)).count() as u64;
     (all > 0).then(|| Obligation::new("guards", checked, all, lack).needs(Demand::ALWAYS))
 }
 
