@@ -10,7 +10,9 @@ pub(crate) fn failed_test(line: &str) -> Option<&str> {
     let of_cargo = after("test ").and_then(|it| it.strip_suffix(" ... FAILED"));
     let of_tap =
         after("not ok ").map(|it| it.trim_start_matches(|it: char| it.is_ascii_digit() || " -".contains(it)));
-    let of_go_or_node = ["--- FAIL: ", "✖ ", "● "].into_iter().find_map(after);
+    // Jest puts the same mark before what a suite has logged, and before its own warnings.
+    let of_jest = after("● ").filter(|name| *name != "Console" && !name.ends_with("Warning:"));
+    let of_go_or_node = after("--- FAIL: ").or(after("✖ ")).or(of_jest);
     of_pytest.or(of_unittest).or(of_cargo).or(of_tap).or(of_go_or_node)?.split(" (").next()
 }
 
@@ -28,6 +30,9 @@ mod tests {
             ("not ok 2 - pays once", Some("pays once")),
             ("test pays ... FAILED", Some("pays")),
             ("✖ pays once (3.1ms)", Some("pays once")),
+            ("  ● shop › pays", Some("shop › pays")),
+            ("  ● Console", None),
+            ("● Validation Warning:", None),
             ("FAILED (errors=1)", None),
             ("ERROR: no connection", None),
         ] {

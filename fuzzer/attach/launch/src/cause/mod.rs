@@ -13,7 +13,7 @@ const DATES: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed
 pub struct Cause {
     /// Its position among the lines.
     pub(crate) at: usize,
-    /// The line, and the next one if it only introduces that.
+    /// The line, and the next one if it only introduces that. An uncertain cause may have further lines.
     pub text: String,
     /// What stays the same each time the failure happens: no time, number or value.
     pub signature: String,
@@ -27,17 +27,28 @@ impl Cause {
     pub fn of(lines: &[&str]) -> Option<Self> {
         Self::exception(lines, true).or_else(|| {
             let find = |words: &[&str]| (0..lines.len()).find(|at| says(lines, *at, words));
-            let is_fatal =
-                [&["assert", "fail"][..], &["check failed"], &["fatal"]].into_iter().find_map(find);
-            let mentioned = || [["exception"], ["error"], ["assert"]].iter().find_map(|words| find(words));
-            let at = is_fatal.or_else(mentioned).or(lines.len().checked_sub(1))?;
-            let mut cause = Self { is_certain: is_fatal.is_some(), ..Self::at(lines, at) };
-            // Many programs log each request, which says nothing about an exit that follows.
-            if let Some((words, _)) = cause.text.split_once(" {").filter(|_| !cause.is_certain) {
-                cause.signature = stable_words(words);
-            }
-            Some(cause)
+            let fatal = [&["assert", "fail"][..], &["check failed"], &["fatal"]].into_iter().find_map(find);
+            fatal.map(|at| Self::at(lines, at)).or_else(|| Self::uncertain(lines))
         })
+    }
+
+    /// The first and the last line that mention an error, and the last line of all. Any one of them may be
+    /// the same for each exit, as `0 errors`, `ERROR: aborting` and `bye` are.
+    fn uncertain(lines: &[&str]) -> Option<Self> {
+        let is_mention =
+            |at: &usize| ["exception", "error", "assert"].iter().any(|it| says(lines, *at, &[it]));
+        let last = lines.len().checked_sub(1)?;
+        let mut places = vec![(0..last).find(is_mention), (0..last).rfind(is_mention), Some(last)];
+        places.dedup();
+        let mut causes: Vec<Self> = places.into_iter().flatten().map(|at| Self::at(lines, at)).collect();
+        causes.dedup_by(|next, earlier| earlier.text.ends_with(&next.text));
+        // Many programs log each request, which says nothing about an exit that follows.
+        let words =
+            |it: &Self| it.text.split_once(" {").map_or(it.signature.clone(), |it| stable_words(it.0));
+        let mut signatures: Vec<String> = causes.iter().map(words).filter(|it| !it.is_empty()).collect();
+        signatures.dedup();
+        let text = causes.iter().map(|it| &*it.text).collect::<Vec<_>>().join(" ... ");
+        Some(Self { at: causes[0].at, text, signature: signatures.join("; "), is_certain: false })
     }
 
     /// An exception or a panic that the lines show with its stack or its place. Of several, this is the last
@@ -47,8 +58,10 @@ impl Cause {
             let mut all = (0..lines.len()).filter(|at| is_it(*at));
             if has_ended { all.next_back() } else { all.next() }
         };
-        if let Some(start) = pick(&|at| lines[at].starts_with(TRACEBACK)) {
-            return Self::of_python(lines, if has_ended { start } else { end_of_chain(lines, start) });
+        // Python prints the exceptions of a group behind a margin.
+        let bare: Vec<_> = lines.iter().map(|it| it.trim_start().strip_prefix("| ").unwrap_or(it)).collect();
+        if let Some(start) = pick(&|at| bare[at].starts_with(TRACEBACK)) {
+            return Self::of_python(&bare, if has_ended { start } else { end_of_chain(&bare, start) });
         }
         // One panic may cause others, as through a poisoned lock.
         let is_panic = |at: &usize| {

@@ -54,6 +54,16 @@ fn a_signature_has_the_kind_and_the_place_of_a_failure_but_no_value() {
             "Traceback (most recent call last):\n  File \"a.py\", line 1, in put\nsqlite3.IntegrityError: x",
             "sqlite3.IntegrityError in put",
         ),
+        (
+            "  + Exception Group Traceback (most recent call last):\n  |   File \"a.py\", line 9, in main\n  \
+             | ExceptionGroup: unhandled errors in a TaskGroup (1 sub-exception)\n  +-+------ 1 ------\n    \
+             | Traceback (most recent call last):\n    |   File \"a.py\", line 3, in put\n    \
+             | KeyError: 7\n    +------",
+            "KeyError in put",
+        ),
+        ("replayed with 0 errors\nlistening\nno free slot", "replayed with errors; no free slot"),
+        ("ERROR: no disk\nup\nERROR: aborting\nbye", "ERROR no disk; ERROR aborting; bye"),
+        ("error in the header:\nno magic", "error in the header no magic"),
         ("listening\nSat Jan 9 10:00:01 can't open 'a.db', giving up", "cant open giving up"),
     ] {
         assert_eq!(signature(log), expected);
