@@ -31,7 +31,7 @@ pub enum Excuse {
     None,
     /// This bug excuses it.
     By(String),
-    /// This bug excuses it by its property alone, because no experiment could run.
+    /// A rule of this bug fits it, but no experiment could run, or the failure did not show again.
     Untested(String),
     /// A rule of this bug names its property, but does not describe it.
     Refuted {

@@ -34,9 +34,8 @@ pub struct Bug {
 impl Rule {
     /// Whether it names the violation's property and detail.
     pub fn covers(&self, violation: &Violation) -> bool {
-        // The details may be meant for another of its properties.
-        let is_any = self.details.is_empty() || violation.detail.is_empty() && self.properties.len() > 1;
-        self.properties.contains(&violation.property) && (is_any || self.has_detail(violation))
+        self.properties.contains(&violation.property)
+            && (self.details.is_empty() || self.has_detail(violation))
     }
 
     /// Whether a pattern fits the detail, or the message from the detail on. If the message lacks the detail,
@@ -66,6 +65,10 @@ impl Rule {
 
     /// Makes it cover the violation.
     pub fn cover(&mut self, violation: &Violation) {
+        // Its earlier failures had no detail, and the first pattern would leave them out.
+        if self.details.is_empty() && !self.properties.is_empty() && !violation.detail.is_empty() {
+            self.details.push(String::new());
+        }
         if !self.properties.contains(&violation.property) {
             self.properties.push(violation.property.clone());
         }
@@ -137,11 +140,23 @@ mod tests {
     }
 
     #[test]
+    fn a_rule_covers_a_failure_without_a_detail_only_if_it_has_seen_one() {
+        let mut rule = Rule::default();
+        rule.cover(&violation("writes-survive", "worker: KeyError"));
+        rule.cover(&violation("tests-pass", "test_pay"));
+        assert!(!rule.covers(&violation("writes-survive", "")));
+        let mut rule = Rule::default();
+        rule.cover(&violation("writes-survive", ""));
+        rule.cover(&violation("writes-survive", "worker: KeyError"));
+        assert_eq!(rule.details, ["", "worker: KeyError"]);
+    }
+
+    #[test]
     fn a_panic_is_covered_after_it_has_moved_within_its_file() {
         let mut rule = Rule::default();
         rule.cover(&violation("no-panic", "src/log.rs:12:5"));
         rule.cover(&violation("agreement", ""));
-        assert_eq!(rule.details, ["src/log.rs:*"]);
+        assert_eq!(rule.details, ["src/log.rs:*", ""]);
         assert!(rule.covers(&violation("no-panic", "src/log.rs:14:9")));
         assert!(rule.covers(&violation("agreement", "")));
         assert!(!rule.covers(&violation("no-panic", "src/vote.rs:12:5")));

@@ -123,7 +123,8 @@ fn rules(file: &Table<'_>) -> Result<Vec<Rule>, Error> {
     let Some(value) = file.get("excuse") else { return Ok(Vec::new()) };
     let wrong = || file.source.error(&value.span(), "write each rule below a line [[excuse]]");
     let tables = value.get_ref().as_array().ok_or_else(wrong)?;
-    let today = if file.text("format")? == "1" { migrate::rule_of_format_1 } else { std::convert::identity };
+    let format = file.text("format")?;
+    let today = |rule| migrate::rule(&format, rule);
     tables.iter().map(|value| rule(&Table::new(file.source, value, &RULE_KEYS)?).map(today)).collect()
 }
 

@@ -60,6 +60,13 @@ fn a_rule_of_format_1_for_an_exit_keeps_its_meaning_when_the_file_gets_another()
 }
 
 #[test]
+fn only_in_format_1_do_two_properties_allow_a_failure_without_a_detail() {
+    let text = FILE.replace("[\"agreement\"]", "[\"agreement\", \"no-panic\"]\ndetails = [\"log.rs:*\"]");
+    assert_eq!(read(&text).unwrap().rules[0].details, ["log.rs:*", ""]);
+    assert_eq!(read(&text.replace("format = 1", "format = 2")).unwrap().rules[0].details, ["log.rs:*"]);
+}
+
+#[test]
 fn a_mistake_has_its_position() {
     for (old, new, error) in [
         ("format = 1", "format = 3\nfuture = 1", "a.bug.toml:1:10: this build reads only"),

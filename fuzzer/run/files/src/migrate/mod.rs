@@ -19,7 +19,7 @@ mod stored;
 pub use convert::Origin;
 pub(crate) use convert::{Converted, convert};
 pub use layout::Layout;
-pub(crate) use names::rule_of_format_1;
+pub(crate) use names::rule;
 pub use names::{implied_settings, needs, setting, settings};
 pub(crate) use stored::marks_outdated;
 pub use stored::{Stored, replaced_line};

@@ -39,8 +39,15 @@ pub fn needs(target: &Target, stored: &[Need], exists: impl Fn(&Need) -> bool) -
     stored.iter().filter_map(today).collect()
 }
 
-/// A bug's rule as it is today. Format 1 knew a server's exit by a few plain words of its headline.
-pub(crate) fn rule_of_format_1(mut rule: Rule) -> Rule {
+/// A rule from a bug's file of this format, as it is today. Format 1 knew a server's exit by a few plain words
+/// of its headline, and a rule with several properties also fitted any failure without a detail.
+pub(crate) fn rule(format: &str, mut rule: Rule) -> Rule {
+    if format != "1" {
+        return rule;
+    }
+    if rule.properties.len() > 1 && !rule.details.is_empty() && !rule.details.contains(&String::new()) {
+        rule.details.push(String::new());
+    }
     let is_of_exits = rule.properties.iter().any(|name| name == "node-runs");
     let is_plain = |it: &str| !it.is_empty() && it.chars().all(|it| it.is_ascii_alphabetic() || it == ' ');
     for words in rule.details.iter_mut().filter(|detail| is_of_exits && is_plain(detail)) {
