@@ -102,7 +102,8 @@ fn the_service_of_fc500408_keeps_its_verdicts() {
 fn the_maelstrom_programs_of_fc500408_keep_their_verdicts() {
     let (folder, project) = unpacked("fc500408/programs.txt", "misrule");
     folder.compile("g-counter.c", "g-counter", "-O1");
-    assert_eq!(project.upgrade(), (12, vec![], vec![]));
+    // It holds a thread at a numbered system call, and was recorded in a shell that set `PYTHONUNBUFFERED`.
+    assert_eq!(project.upgrade(), (11, vec!["gossip-2".to_owned()], vec![]));
 }
 
 #[test]
