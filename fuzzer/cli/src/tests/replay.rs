@@ -32,6 +32,12 @@ fn a_replay_takes_other_settings() {
     let with = |setting| sandbox.run(&format!("replay {path} --set {setting}"));
     assert_eq!(["safe=on", "safe=off", "save=on"].map(|setting| with(setting).code), [0, 1, 64]);
     assert!(!with("safe=off").out.contains(" show "));
+    let found = sandbox.read(&path);
+    let steps = found.split_once("\n\n").unwrap().1.lines().map(|step| format!("# before-fix {step}\n"));
+    let header = "misrule schedule 7\ntarget toy 1.0.0\nset safe=on\ncontract fifo\nseed 1\nexpect pass";
+    sandbox.write("guard.schedule", &format!("{header}\n# before-fix seed 1\n{}", steps.collect::<String>()));
+    let guard = |flags| sandbox.run(&format!("replay guard.schedule {flags}")).code;
+    assert_eq!(["", "--set safe=off"].map(guard), [0, 1]);
 }
 
 #[test]

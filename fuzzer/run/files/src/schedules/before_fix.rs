@@ -36,7 +36,7 @@ impl BeforeFix {
         let mut schedule = Schedule::default();
         for line in lines.filter_map(|line| text::parse(&format!("{header}\n{line}\n"), names).ok()) {
             schedule.choices.extend(line.schedule.choices);
-            schedule.tail = line.schedule.tail;
+            schedule.tail = schedule.tail.or(line.schedule.tail);
         }
         Some(Self { seed, schedule })
     }
@@ -58,4 +58,21 @@ impl BeforeFix {
 fn printed(file: &ScheduleFile, schedule: Schedule, names: &Vocabulary) -> String {
     let header = Header { settings: Vec::new(), ..file.header.clone() };
     text::print_with_spec(&ScheduleFile { header, schedule, ..ScheduleFile::default() }, None, names)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BeforeFix, Vocabulary, text};
+
+    #[test]
+    fn the_comments_give_back_the_steps_that_were_put() {
+        let names = Vocabulary { nodes: 2, ..Vocabulary::default() };
+        let header = "misrule schedule 7\ntarget toy 0.1.0\ncontract fifo\nseed 5\nexpect pass\n";
+        let steps = "crash 1\ntail seed=1 steps=30 faults=none\nrecover 1,2\n";
+        let failing = BeforeFix::of(&text::parse(&format!("{header}{steps}"), &names).unwrap(), &names);
+        assert!(failing.schedule.tail.is_some());
+        let mut guard = text::parse(header, &names).unwrap();
+        failing.clone().put(&mut guard, &names);
+        assert_eq!(BeforeFix::recorded(&guard, &names), Some(failing));
+    }
 }

@@ -302,9 +302,9 @@ impl Loaded<'_> {
         // The trace hash was recorded with another setup.
         self.file.header.trace_hash = None;
         self.file.header.settings = given;
-        self.before_fix = None;
         let before = self.run.vocabulary().clone();
         self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
+        self.before_fix = BeforeFix::recorded(&self.file, self.run.vocabulary());
         renumber(&mut self.file, &before, self.run.vocabulary()).map_err(|error| {
             Error::Usage(format!("{} does not fit these settings: expected {}", self.path, error.expected))
         })
