@@ -30,6 +30,10 @@ while True:
     while b"\r\n\r\n" not in request and (more := os.read(connection, 999)):
         request += more
     _, key, *value = request.decode().split()[1].split("/")
+    if "refuses-7" in quirks and value == ["7"]:
+        os.write(connection, b"HTTP/1.0 500 X\r\n\r\n")
+        os.close(connection)
+        continue
     for text in value:
         os.pwrite(files[key], text.rjust(4).encode(), 0)
         if "lazy" not in quirks:

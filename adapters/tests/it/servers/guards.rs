@@ -149,6 +149,13 @@ fn a_neighbor_finds_a_bug_that_has_moved_to_another_node() {
     assert!(project.run(&format!("keep --name b {}", failed["saved"].as_str().unwrap())).status.success());
     // The bug is known now.
     project.regress("--neighbors 1", "passes-as-recorded");
+    // An earlier release recorded too little to tell whether the neighbor has that bug.
+    let (file, today) = ("corpus/server/b.schedule", project.read("corpus/server/b.schedule"));
+    let recorded = today.lines().find(|line| line.starts_with("expect fail")).unwrap();
+    let outdated = format!("{} 0123456789abcdef", recorded.rsplit_once(' ').unwrap().0);
+    project.write(file, &today.replace("schedule 7", "schedule 6").replace(recorded, &outdated));
+    project.regress("--neighbors 1 --update", "unknown");
+    project.regress("server/a.schedule --neighbors 1", "passes-as-recorded");
     project.describe(3, "{name} n3");
     assert_eq!(project.regress("server/b.schedule", "fails-as-recorded")["neighbors"], 1);
     project.regress("server/b.schedule --update", "repaired");
@@ -428,6 +435,10 @@ fn a_fixed_bug_is_closed_although_no_server_could_take_its_write() {
     project.write(GUARD, &failure);
     project.write("corpus/server/a.bug.toml", "format = 1\nstate = 'open'\nschedules = ['a.schedule']\n");
     project.regress("--neighbors 1", "drifted");
+    // This server would refuse the write without the pause too, so its guard would check nothing.
+    project.describe(1, "refuses-7");
+    project.regress("--neighbors 1 --fixed a", "drifted");
+    project.describe(1, "");
     project.regress("--neighbors 1 --fixed a", "updated");
     project.regress("--neighbors 0", "passes-as-recorded");
 }

@@ -140,10 +140,14 @@ impl Closing<'_, '_> {
         if tested.outcome == Outcome::Fails {
             return Ok(Some(path));
         }
+        // The recorded commands may be gone if misrule.toml has others. A schedule that has ended its worker
+        // would end this process too.
+        if tested.ran.campaign.is_some() || tested.has_died {
+            return Ok(None);
+        }
         let mut loaded = schedules::load_with(self.session, &path, None, None)?;
-        // A worker has tried the neighbors of a server's schedule, with the commands of misrule.toml. A
-        // schedule that has ended its worker would end this process too.
-        if loaded.target.is_of_servers() || tested.has_died {
+        // A worker has tried the neighbors of a server's schedule.
+        if loaded.target.is_of_servers() {
             return Ok(None);
         }
         let replay = loaded.replay(false, &mut |_, _| {}).evaluated()?.replay;

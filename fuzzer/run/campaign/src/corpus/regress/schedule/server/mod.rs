@@ -142,6 +142,14 @@ impl Testing<'_, '_> {
         if let Some(trial) = &near.failing {
             return self.fails_nearby(trial);
         }
+        if let Some(property) = near.undecided.filter(|_| self.loaded.wanted().is_none()) {
+            let text = format!(
+                "inconclusive: a neighbor breaks `{property}`, as does a schedule of an earlier release \
+                 beside it; run `{} regress --update`, which records what tells their failures apart",
+                self.session.name
+            );
+            return self.conclude(Outcome::Unknown, &text);
+        }
         let (outcome, text) = self.passes(outcome, text, near.passing.as_ref())?;
         let of_neighbors = |count: u32, what| (count > 0).then(|| format!("{count} of its neighbors {what}"));
         let notes = [
@@ -184,13 +192,15 @@ impl Testing<'_, '_> {
     ) -> Result<(Outcome, String), Error> {
         if matches!(outcome, Outcome::Passes | Outcome::PassesNow) {
             let service = Trial::of_schedule(self.loaded, self.alive)?.service;
-            // If no neighbor gets them served either, the schedule's own faults cut its requests short. The
-            // liveness phase has shown that the server works.
-            let is_closed_as_it_is = outcome == Outcome::PassesNow
+            let recorded = Served::recorded(&self.loaded.file);
+            let shortfall = service.shortfall(recorded.as_ref());
+            // If only the schedule's own faults cut its requests short, no fix could get them served.
+            let is_closed_as_it_is = shortfall.is_some()
+                && outcome == Outcome::PassesNow
                 && self.how.replaces == Replaces::All
                 && self.ran.neighbors > 0
-                && substitute.is_none();
-            let shortfall = service.shortfall(Served::recorded(&self.loaded.file).as_ref());
+                && substitute.is_none()
+                && Trial::without_faults(self.loaded, self.alive)?.serves(recorded.as_ref());
             if let Some(why) = shortfall.filter(|_| !is_closed_as_it_is) {
                 outcome = Outcome::Drifted;
                 text = format!("{}: drift: {why}", self.loaded.path);

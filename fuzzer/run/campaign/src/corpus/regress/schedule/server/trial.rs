@@ -25,6 +25,18 @@ impl Trial {
         Self::run(loaded, loaded.file.header.seed, &schedule.choices, tail, alive)
     }
 
+    /// Executes the schedule's other steps.
+    pub(super) fn without_faults(loaded: &mut Loaded<'_>, alive: &mut dyn FnMut()) -> Result<Self, Error> {
+        let mut choices = loaded.file.schedule.choices.clone();
+        choices.retain(|choice| !choice.role().is_of_fault());
+        Self::run(loaded, loaded.file.header.seed, &choices, None, alive)
+    }
+
+    /// Whether nothing has failed, and the requests were served.
+    pub(super) fn serves(&self, recorded: Option<&Served>) -> bool {
+        self.execution.violation.is_none() && self.service.shortfall(recorded).is_none()
+    }
+
     fn run(
         loaded: &mut Loaded<'_>,
         seed: u64,
@@ -51,6 +63,8 @@ pub(super) struct Neighborhood {
     pub(super) error: Option<String>,
     /// How many showed a failure that another schedule records.
     pub(super) known: u32,
+    /// A property that a neighbor breaks, and that another schedule records by an outdated fingerprint.
+    pub(super) undecided: Option<String>,
     /// A neighbor with the recorded failure, or else the first with a new one.
     pub(super) failing: Option<Trial>,
     /// The first neighbor that passes with its requests served.
@@ -92,7 +106,10 @@ impl Neighborhood {
                 if !is_known {
                     loaded.recognize(violation);
                 }
-                is_known |= known.properties.contains(&violation.property);
+                if !is_known && known.properties.contains(&violation.property) {
+                    is_known = true;
+                    found.undecided.get_or_insert_with(|| violation.property.clone());
+                }
             }
             match shown {
                 Some(shown) if loaded.wanted().map_or(!is_known, |wanted| wanted == shown) => {
@@ -102,7 +119,7 @@ impl Neighborhood {
                 Some(_) if is_known => found.known += 1,
                 Some(_) => _ = found.failing.get_or_insert(trial),
                 None if !has_passed => found.inconclusive += 1,
-                None if trial.service.shortfall(recorded.as_ref()).is_some() => {}
+                None if !trial.serves(recorded.as_ref()) => {}
                 None => _ = found.passing.get_or_insert(trial),
             }
         }
