@@ -91,6 +91,7 @@ fn fold_rounds(failure: &Failure, printed: &mut BTreeSet<usize>) {
 
 fn is_of_crash(step: &Step) -> bool {
     matches!(step.typed, Some(Choice::Crash { .. } | Choice::CrashAt { .. } | Choice::Restart { .. }))
+        || matches!(&step.typed, Some(Choice::Server { fault, .. }) if fault.restarts)
 }
 
 /// Keeps more steps at the end, where the violation is.
