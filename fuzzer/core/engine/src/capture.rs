@@ -85,13 +85,17 @@ pub struct TraceRecorder {
 }
 
 impl TraceRecorder {
-    /// The execution so far; none if it is not traced.
+    /// The execution so far; none if it is not traced, or only from a snapshot on.
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
-        (!self.trace.steps.is_empty()).then(|| Capture {
+        self.has_start().then(|| Capture {
             is_exact: run.enabled().is_exact(),
             inexact: run.enabled().inexact().map(str::to_owned),
             ..Capture::new(self.trace.clone(), run.vocabulary())
         })
+    }
+
+    fn has_start(&self) -> bool {
+        self.trace.steps.first().is_some_and(|step| step.choice.is_none())
     }
 
     /// Whether its last steps are those of `part`, with the same effects, logs and events.
@@ -160,5 +164,15 @@ mod tests {
         assert_eq!(starts, ["(misrule", "xxxxxxxx", "xxxxxxxx"]);
         trace_recorder.push(0, None, &report, false);
         assert_eq!(trace_recorder.trace.steps.len(), 1);
+    }
+
+    #[test]
+    fn a_branch_from_a_snapshot_is_no_whole_execution() {
+        let report = Report { trace: Some(TraceStep::default()), ..Report::default() };
+        let mut trace_recorder = TraceRecorder::default();
+        for (number, has_start) in [(7, false), (0, true), (1, true)] {
+            trace_recorder.push(number, None, &report, false);
+            assert_eq!(trace_recorder.has_start(), has_start);
+        }
     }
 }
