@@ -28,6 +28,11 @@ fn a_failpoint_finds_its_function_by_name_in_any_build() {
         let store = racy(flags);
         store.expect(&around("hold=20ms store_value"), 1, &["linearizable", "held for 20ms in store_value"]);
         store.expect(&around("then=kill store_value"), 1, &["linearizable", "killed in store_value"]);
+        store.expect(
+            &around("then=stop store_value"),
+            0,
+            &["stopped in store_value", "the server has stopped"],
+        );
         for harmless in ["store_value", "hold=20ms put", "call=2 hold=20ms store_value"] {
             store.expect(&around(harmless), 0, &[]);
         }

@@ -99,6 +99,10 @@ impl NodeStep<'_> {
         }
         match failpoint.then {
             Then::Continue => {}
+            Then::Stop => {
+                self.execution.log(me, format_args!("failpoint: the server is stopped in {name}"));
+                self.inject(Choice::Stop { node: me });
+            }
             Then::Kill => {
                 self.execution.log(me, format_args!("failpoint: the server is killed in {name}"));
                 self.record_event(|| EventKind::Killed);

@@ -65,11 +65,19 @@ impl Tactics for ServerTactics {
 
     fn weakened(&self, choices: &[Choice]) -> Option<Vec<Choice>> {
         let mut weaker = Vec::with_capacity(choices.len());
-        for &choice in choices {
+        // Without this, the next requests would reach the server that is ending.
+        let wait = Choice::Timer { node: 0, timer: Cluster::SECOND };
+        for (at, &choice) in choices.iter().enumerate() {
             match choice {
-                // Without the wait, the next requests would reach the server that is ending.
-                Choice::Kill { node } => {
-                    weaker.extend([Choice::Stop { node }, Choice::Timer { node: 0, timer: Cluster::SECOND }]);
+                Choice::Kill { node } => weaker.extend([Choice::Stop { node }, wait]),
+                Choice::Failpoint { node, function, call, hold, then: Then::Kill } => {
+                    weaker.push(Choice::Failpoint { node, function, call, hold, then: Then::Stop });
+                }
+                // Only the restart of a former crash shows when its failpoint has struck.
+                Choice::Restart { node }
+                    if choices[..at].iter().any(|it| it.ending() == Some(Choice::Kill { node })) =>
+                {
+                    weaker.push(wait);
                 }
                 _ => weaker.push(without_power_loss(choice)),
             }

@@ -90,10 +90,12 @@ fn the_writer_of_a_wait_has_written_in_it_and_may_get_a_fault() {
 }
 
 #[test]
-fn a_failpoint_that_ends_in_a_crash_is_weakened_to_one_that_kills() {
+fn a_failpoint_that_ends_in_a_crash_is_weakened_to_one_that_kills_and_then_stops() {
     use misrule_world::failpoint::{Failpoint, FunctionId, Then};
-    let all = [Then::Continue, Then::Kill, Then::Crash]
-        .map(|then| Failpoint { function: FunctionId::of("flush"), call: 1, hold: 0, then }.at(0));
-    assert_eq!(all.map(|choice| choice.ending().map(|it| it.word())), [None, Some("kill"), Some("crash")]);
-    assert_eq!(all.map(|choice| super::TACTICS.weakened(&[choice])), [None, None, Some(vec![all[1]])]);
+    let all =
+        Then::ALL.map(|then| Failpoint { function: FunctionId::of("flush"), call: 1, hold: 0, then }.at(0));
+    let endings = all.map(|choice| choice.ending().map(|it| it.word()));
+    assert_eq!(endings, [None, Some("stop"), Some("kill"), Some("crash")]);
+    let weaker = all.map(|choice| super::TACTICS.weakened(&[choice]));
+    assert_eq!(weaker, [None, None, Some(vec![all[1]]), Some(vec![all[2]])]);
 }

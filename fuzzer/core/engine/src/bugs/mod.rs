@@ -124,6 +124,12 @@ impl Bench<'_> {
         }
         let absent =
             rule.needs.iter().find(|need| !need.is_in(self.target, self.setup, names, &case.choices));
+        let mut weaker = weakenings(tactics_of(self.run.enabled()), &case.choices);
+        if let Some(need) = absent
+            && weaker.any(|choices| need.is_in(self.target, self.setup, names, &choices))
+        {
+            return Some(format!("needs a harsher fault than `{need}`"));
+        }
         if let Some(need) =
             absent.or_else(|| rule.needs.iter().find(|it| self.fails_without(case, it, TRIES)))
         {

@@ -78,6 +78,9 @@ impl<'de> Deserialize<'de> for FunctionId {
 pub enum Then {
     /// The thread goes on.
     Continue,
+    /// The server gets `SIGTERM`, and restarts once it has ended. Campaigns do not draw this. It tells
+    /// whether a failure needs one of the harsher ends.
+    Stop,
     /// The server gets `SIGKILL`, and restarts.
     Kill,
     /// The node loses power, and all unsynced data.
@@ -86,12 +89,13 @@ pub enum Then {
 
 impl Then {
     /// All of them, the mildest first.
-    pub const ALL: [Self; 3] = [Self::Continue, Self::Kill, Self::Crash];
+    pub const ALL: [Self; 4] = [Self::Continue, Self::Stop, Self::Kill, Self::Crash];
 
     /// Its word in schedules.
     pub fn word(self) -> &'static str {
         match self {
             Self::Continue => "continue",
+            Self::Stop => "stop",
             Self::Kill => "kill",
             Self::Crash => "crash",
         }
@@ -163,7 +167,7 @@ impl Named {
             }
             "then" => {
                 let then = Then::ALL.into_iter().find(|then| then.word() == value);
-                self.then.replace(then.ok_or("one of continue, kill, crash")?).is_some()
+                self.then.replace(then.ok_or("one of continue, stop, kill, crash")?).is_some()
             }
             _ => unreachable!("the caller has found the key"),
         };

@@ -332,9 +332,10 @@ impl Choice {
         pause.into_iter().chain(self.ending())
     }
 
-    /// The kill or the crash that a failpoint ends with, as a fault between two steps.
+    /// The stop, the kill or the crash that a failpoint ends with, as a fault between two steps.
     pub fn ending(&self) -> Option<Self> {
         match *self {
+            Self::Failpoint { node, then: Then::Stop, .. } => Some(Self::Stop { node }),
             Self::Failpoint { node, then: Then::Kill, .. } => Some(Self::Kill { node }),
             Self::Failpoint { node, then: Then::Crash, .. } => Some(Self::Crash { node, keep: Keep::NONE }),
             _ => None,
@@ -386,7 +387,7 @@ mod tests {
                 let function = FunctionId::register(&format!("<a::B as C>::f{}", rng.below(9))).unwrap();
                 let call = 1 + rng.below(255) as u8;
                 let hold = rng.below(Failpoint::HOLD_MAX + 1);
-                Failpoint { function, call, hold, then: Then::ALL[rng.below(3) as usize] }.at(1)
+                Failpoint { function, call, hold, then: Then::ALL[rng.below(4) as usize] }.at(1)
             });
             assert_eq!(choice.server_fault(), Some(kind));
             let mut file = parse(HEADER, &names).unwrap();
