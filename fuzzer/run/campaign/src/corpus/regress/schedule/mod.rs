@@ -309,5 +309,6 @@ fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome,
     let message = shown::headline(violation);
     let text =
         format!("{path}: fails otherwise: {property} ({fingerprint}): {message}; {recorded} is recorded");
-    (Outcome::FailsOtherwise, text)
+    let hint = if *expect == Expectation::Pass { ", so a fixed bug may be back" } else { "" };
+    (Outcome::FailsOtherwise, text + hint)
 }
