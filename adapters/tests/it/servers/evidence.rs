@@ -138,3 +138,21 @@ fn a_failure_that_does_not_show_again_is_neither_new_nor_known() {
     let output = store.fuzz(&format!("{flags} --allow-known --strategy rounds --workers 1"));
     assert!(output.status.code() == Some(2) && text(&output.stderr).contains("excuse:restart"), "{output:?}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn nightly_a_resumed_campaign_tests_the_excuse_for_which_the_time_ran_out() {
+    // A kill fails. While the file `slow` exists, the checker takes too long for an execution without one.
+    let checker = r#"verdict=fail; grep -q '"kill"' || { verdict=pass; [ -e slow ] && sleep 60; }
+        echo '{"verdict":"'$verdict'","property":"ships"}'"#;
+    let store = checked_by(checker);
+    let flags = "--contract no-stop,no-failpoint --faults kill=2000,crash=0 --steps-max 12 --strategy rounds";
+    store.fuzz(&format!("{flags} --workers 1 --out night"));
+    assert!(store.folder.run("keep night --bug restart").status.success());
+    store.folder.write("slow", "");
+    let cut = store.fuzz(&format!("{flags} --allow-known --workers 1 --time 10s --out r"));
+    assert!(cut.status.code() == Some(2) && text(&cut.stderr).contains("excuse:restart"), "{cut:?}");
+    fs::remove_file(store.folder.path().join("slow")).unwrap();
+    let resumed = store.folder.run("fuzz --resume r --time 5m --executions 12");
+    assert_eq!(resumed.status.code(), Some(0), "{resumed:?}");
+}

@@ -48,7 +48,8 @@ pub(super) struct Arguments {
     /// New directory for the results [default: runs/TARGET/UTC-ID]
     #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
-    /// Resume the campaign in DIR. Only budgets, workers, --snapshots and --corpus may change
+    /// Resume the campaign in DIR. Only budgets, workers, --snapshots, --corpus and the options for the
+    /// verdict may change
     #[arg(long, value_name = "DIR", conflicts_with = "out", help_heading = OUTPUT)]
     resume: Option<PathBuf>,
     /// Also write the bugs and failures to FILE, as JUnit XML for CI systems

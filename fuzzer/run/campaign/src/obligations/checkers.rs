@@ -148,7 +148,7 @@ fn without_progress(plan: &Plan<'_>, phases: u64) -> Option<String> {
             None => "ran, although the target promises progress".to_owned(),
         }
     } else if plan.target.capabilities().is_slow {
-        "finished".to_owned()
+        "finished; give the campaign more time".to_owned()
     } else if plan.attached.eventual_properties.is_empty() {
         format!("{FINISHED} the limits of the target's `Recovery`")
     } else {

@@ -54,7 +54,10 @@ fn excuse(failure: &Failure, all: &[Failure]) -> Option<Obligation> {
         |it: &&Failure| it.fingerprint == failure.fingerprint && it.excuse == Excuse::By(bug.clone());
     let confirmed = all.iter().filter(is_confirmed).count() as u64;
     let property = &failure.violation.property;
-    let lack = format!("the bug {bug} may excuse a failure of {property}, but that could not be tested");
+    let lack = format!(
+        "the bug {bug} may excuse a failure of {property}, but the time ran out before that was tested, or \
+         the failure did not show again; `fuzz --resume` with more time may decide it"
+    );
     let obligation = Obligation::new(format!("excuse:{bug}"), confirmed, confirmed + 1, lack);
     (Source::of(&failure.violation) != Some(Source::Process)).then(|| obligation.warns_below(Demand::ALWAYS))
 }

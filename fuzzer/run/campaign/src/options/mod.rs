@@ -412,6 +412,8 @@ impl Options {
             ("time", self.time.map(text).into()),
             ("corpus", self.corpus.as_ref().map(|path| path.to_string_lossy().into_owned()).into()),
             ("waive", (!self.waive.is_empty()).then(|| self.waive.clone()).into()),
+            ("allow-known", self.allow_known.then_some(true).into()),
+            ("strict", self.strict.then_some(true).into()),
             ("hang-after", text(self.limits.hang_after).into()),
         ]
     }

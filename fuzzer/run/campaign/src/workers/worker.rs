@@ -153,11 +153,13 @@ impl<'a> Worker<'a> {
                     reporter.was_stopped = true;
                 }
                 if let Ok(Done::Minimize(failure)) = &mut done
-                    && let Excuse::By(bug) = &failure.excuse
+                    && let Some(bug) = failure.excuse.bug()
                     && deadline.has_canceled()
                 {
                     // An experiment that was cut short looks like one in which the failure is gone.
-                    failure.excuse = Excuse::Untested(bug.clone());
+                    failure.excuse = Excuse::Untested(bug.to_owned());
+                    // The result is not stored then, so a resumed campaign tries again.
+                    reporter.was_stopped = true;
                 }
                 let is_cut = matches!(&done, Ok(Done::Task(result)) if result.is_stopped);
                 self.answer(done, reporter.was_stopped || is_cut)
