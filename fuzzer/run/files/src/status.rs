@@ -189,8 +189,9 @@ impl BugStatus {
             Stage::Ongoing if *count == 1 => "ongoing, found once".to_owned(),
             Stage::Ongoing => format!("ongoing, found {}", counted(*count, "time")),
             Stage::Changed => {
+                let doubt = if *count > 0 { ", so what it has excused may be another bug" } else { "" };
                 format!(
-                    "fails no longer as recorded; after a fix, run {program} regress --fixed {}",
+                    "fails no longer as recorded{doubt}; after a fix, run {program} regress --fixed {}",
                     quoted(name)
                 )
             }
