@@ -33,12 +33,12 @@ impl TaskRunner<'_> {
         *self.result.seen.entry(fingerprint).or_default() += 1;
     }
 
-    /// Whether a slow task has a failure that may end the campaign, unless an open bug excuses it. With one
-    /// worker, that could only be tested minutes later.
+    /// Whether the task has a failure that may end the campaign, unless an open bug excuses it. That is tested
+    /// between tasks, and one task may outlast a short campaign, as in a debug build.
     pub(super) fn awaits_excuse(&self) -> bool {
-        let is_urgent = |found: &Found| found.lacks_need || self.fuzz.seen(found.fingerprint) == 1;
-        self.campaign.target.capabilities().is_slow
-            && self.campaign.has_excuses()
+        let is_slow = self.campaign.target.capabilities().is_slow;
+        let is_urgent = |found: &Found| is_slow && found.lacks_need || self.fuzz.seen(found.fingerprint) == 1;
+        self.campaign.has_excuses()
             && self.result.found.iter().any(|found| is_urgent(found) && self.campaign.waits_for(found))
     }
 

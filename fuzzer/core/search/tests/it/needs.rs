@@ -3,7 +3,8 @@
 
 use crate::common::{executions, run, setup};
 use crate::toy::{Toy, after, names};
-use misrule_search::{Campaign, Entry, Options};
+use misrule_engine::bugs::{Bug, Rule};
+use misrule_search::{Campaign, Entry, Observer, Options, Progress};
 use misrule_world::{ChoiceKind, Expectation, Report, Schedule, Seen, Target, Violation, target};
 
 /// Nodes that count requests, with two bugs: a node stops, or it has counted to four. Both look the same.
@@ -63,4 +64,24 @@ fn a_kept_failure_hides_no_other_bug_with_its_fingerprint() {
     assert_eq!(new_with(&entries[..1]), (vec![both[1].needs()], true));
     assert_eq!(new_with(&entries[1..]), (vec![both[0].needs()], true));
     assert_eq!(new_with(&entries), (Vec::new(), false));
+}
+
+#[test]
+fn a_task_ends_at_the_first_failure_that_an_open_bug_may_excuse() {
+    struct Counts(Vec<u64>);
+    impl Observer for Counts {
+        fn progress(&mut self, progress: &Progress) -> bool {
+            self.0.push(progress.executions);
+            false
+        }
+    }
+    let target = counters();
+    let rules = vec![Rule { properties: vec!["serves".to_owned()], ..Rule::default() }];
+    let options = Options { bugs: [Bug { rules, ..Bug::default() }].into(), ..executions("random", 200) };
+    let campaign =
+        Campaign { target: &target, setup: &setup(&target, &[], &[]), options: &options, corpus: &[] };
+    let mut counts = Counts(Vec::new());
+    let outcome = misrule_testing::campaign(&campaign, &mut counts).unwrap();
+    assert!(outcome.failures.iter().all(|failure| failure.known) && outcome.summary.executions == 200);
+    assert_eq!(counts.0[..2], [1, 1], "the second execution is the first of another task");
 }
