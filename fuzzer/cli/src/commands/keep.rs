@@ -91,7 +91,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Ok(crate::exit::OK);
     }
     let is_explained = arguments.comment.is_some() || all.iter().all(|kept| kept["property"].is_null());
-    let first = if is_explained { "" } else { "say in its comment why it happens, then " };
+    let first = if is_explained { "" } else { "say in a comment of its schedule why it happens, then " };
     if !all.is_empty() {
         writeln!(session.out, "Next: {first}run `{} regress`", session.name)?;
     }
