@@ -253,7 +253,7 @@ impl CampaignSummary<'_> {
             && plan.setup.settings.iter().any(|it| it == ("names", "n1"));
         let may_be_why = self.0.saved.iter().map(|saved| &saved.record).any(|record| {
             let needs_a_fault = record.minimal && !record.faults.is_empty();
-            SYMPTOMS.contains(&record.property.as_str()) && !needs_a_fault
+            SYMPTOMS.contains(&record.property.as_str()) && !needs_a_fault && !record.known
         });
         (is_from_n1 && may_be_why).then(|| {
             format!(

@@ -56,7 +56,7 @@ fn excuse(failure: &Failure, all: &[Failure]) -> Option<Obligation> {
     let property = &failure.violation.property;
     let lack = format!(
         "the bug {bug} may excuse a failure of {property}, but the time ran out before that was tested, or \
-         the failure did not show again; `fuzz --resume` with more time may decide it"
+         the failure did not show again; `fuzz --resume` with several times the --time may decide it"
     );
     let obligation = Obligation::new(format!("excuse:{bug}"), confirmed, confirmed + 1, lack);
     (Source::of(&failure.violation) != Some(Source::Process)).then(|| obligation.warns_below(Demand::ALWAYS))

@@ -34,7 +34,7 @@ fn count_of(counts: &BTreeMap<String, u64>, name: &str) -> u64 {
 
 fn undecided_failures(counts: &ServerCounts, summary: &Summary) -> Option<Obligation> {
     let lack = "the campaign ended before an execution that seemed to fail was confirmed; `fuzz --resume` \
-        with more time decides it";
+        repeats the unfinished work, so give it several times the --time";
     if summary.snapshots.unconfirmed > 0 {
         return Some(Obligation::unmet("confirmation", lack));
     }
