@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures whether misrule tells a second bug from an open one, and whether it notices that a fixed bug is back.
 
-    gates.py run PROGRAM TARGET... [--seed N] [--more N] [--jobs JOB,JOB] [--out DIR] > results.csv
+    gates.py run PROGRAM TARGET... [--seed N] [--pairs N] [--more N] [--jobs JOB,JOB] [--out DIR] > results.csv
     gates.py guards PROGRAM TARGET... [--seed N] [--out DIR] > guards.csv
     gates.py table < results.csv
     gates.py table < guards.csv
@@ -22,7 +22,7 @@ import tempfile
 import tomllib
 from collections import defaultdict
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -124,6 +124,9 @@ class Subject:
         (folder / "runs").mkdir(exist_ok=True)
         with (folder / "runs/commands.log").open("a") as log:
             log.write(f"$ {shlex.join(words)}  # bugs={','.join(bugs)} exit={ran.returncode}\n{ran.stderr}{ran.stdout}")
+        # The destructors of a broken database may abort before the replay has printed its verdict.
+        if words[0] == "replay" and ran.returncode < 0:
+            return ran.returncode, {"fingerprint": None, "property": None}
         if ran.returncode not in (0, 1, 2, 3):
             raise SystemExit(f"{command} with {bugs}: {ran.stderr}{ran.stdout}")
         return ran.returncode, json.loads(ran.stdout)
@@ -228,6 +231,8 @@ def measure(asked: argparse.Namespace, out: Path) -> None:
     writer.writerow(COLUMNS[asked.command])
     for name in asked.targets:
         subject, scratch = subject_of(asked.program.resolve(), name), out / name
+        if asked.pairs:
+            subject = replace(subject, target=replace(subject.target, pairs=asked.pairs))
         if scratch.exists():
             raise SystemExit(f"{scratch} exists already")
         if asked.command == "guards":
@@ -270,6 +275,7 @@ def main() -> None:
     parser.add_argument("program", type=Path, nargs="?")
     parser.add_argument("targets", nargs="*", help=", ".join(TARGETS))
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--pairs", type=int, default=0, help="draw so many pairs, in place of each target's own number")
     parser.add_argument("--more", type=int, default=0, help="run so many of the pairs that the seed does not draw")
     parser.add_argument("--jobs", default=",".join(JOBS), help="the jobs of each pair (default: %(default)s)")
     parser.add_argument("--out", type=Path, help="keep the projects here, each with its commands in runs/commands.log")
