@@ -218,8 +218,12 @@ impl Campaign<'_> {
     /// its campaign waits for earlier tasks only if it has a budget. Then the result must be the same with
     /// any number of workers.
     pub fn counts_on_arrival(&self) -> bool {
-        let budget = self.options.stop_after_executions.or(self.options.stop_after_steps);
-        self.target.capabilities().is_slow && budget.is_none()
+        self.target.capabilities().is_slow && !self.has_budget()
+    }
+
+    /// Whether it ends after a number of steps or executions, and not only by the clock.
+    pub(crate) fn has_budget(&self) -> bool {
+        self.options.stop_after_executions.or(self.options.stop_after_steps).is_some()
     }
 
     /// The execution that reached the goal, or that came furthest in the scenario. If no stage has matched,

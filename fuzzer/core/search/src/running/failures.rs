@@ -34,11 +34,12 @@ impl TaskRunner<'_> {
     }
 
     /// Whether the task has a failure that may end the campaign, unless an open bug excuses it. That is tested
-    /// between tasks, and one task may outlast a short campaign, as in a debug build.
+    /// between tasks, and one task may outlast the time of a campaign, as in a debug build.
     pub(super) fn awaits_excuse(&self) -> bool {
         let is_slow = self.campaign.target.capabilities().is_slow;
         let is_urgent = |found: &Found| is_slow && found.lacks_need || self.fuzz.seen(found.fingerprint) == 1;
         self.campaign.has_excuses()
+            && (is_slow || !self.campaign.has_budget())
             && self.result.found.iter().any(|found| is_urgent(found) && self.campaign.waits_for(found))
     }
 

@@ -72,16 +72,20 @@ fn a_task_ends_at_the_first_failure_that_an_open_bug_may_excuse() {
     impl Observer for Counts {
         fn progress(&mut self, progress: &Progress) -> bool {
             self.0.push(progress.executions);
-            false
+            self.0.len() == 2
         }
     }
     let target = counters();
     let rules = vec![Rule { properties: vec!["serves".to_owned()], ..Rule::default() }];
-    let options = Options { bugs: [Bug { rules, ..Bug::default() }].into(), ..executions("random", 200) };
+    let options = Options {
+        bugs: [Bug { rules, ..Bug::default() }].into(),
+        guidance: "random".to_owned(),
+        ..Options::default()
+    };
     let campaign =
         Campaign { target: &target, setup: &setup(&target, &[], &[]), options: &options, corpus: &[] };
     let mut counts = Counts(Vec::new());
     let outcome = misrule_testing::campaign(&campaign, &mut counts).unwrap();
-    assert!(outcome.failures.iter().all(|failure| failure.known) && outcome.summary.executions == 200);
-    assert_eq!(counts.0[..2], [1, 1], "the second execution is the first of another task");
+    assert!(outcome.failures[0].known);
+    assert_eq!(counts.0, [1, 1], "the second execution is the first of another task");
 }
