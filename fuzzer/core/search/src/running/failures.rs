@@ -33,8 +33,8 @@ impl TaskRunner<'_> {
         *self.result.seen.entry(fingerprint).or_default() += 1;
     }
 
-    /// Whether the task has a failure that may end the campaign, unless an open bug excuses it. That is tested
-    /// between tasks, and one task may outlast the time of a campaign, as in a debug build.
+    /// Whether the task has a failure that may end the campaign, unless an open bug excuses it. That is
+    /// tested between tasks, and one task may outlast the time of a campaign, as in a debug build.
     pub(super) fn awaits_excuse(&self) -> bool {
         let is_slow = self.campaign.target.capabilities().is_slow;
         let is_urgent = |found: &Found| is_slow && found.lacks_need || self.fuzz.seen(found.fingerprint) == 1;

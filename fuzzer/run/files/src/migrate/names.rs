@@ -39,8 +39,8 @@ pub fn needs(target: &Target, stored: &[Need], exists: impl Fn(&Need) -> bool) -
     stored.iter().filter_map(today).collect()
 }
 
-/// A rule from a bug's file of this format, as it is today. Format 1 knew a server's exit by a few plain words
-/// of its headline, and a rule with several properties also fitted any failure without a detail.
+/// A rule from a bug's file of this format, as it is today. Format 1 knew a server's exit by a few plain
+/// words of its headline, and a rule with several properties also fitted any failure without a detail.
 pub(crate) fn rule(format: &str, mut rule: Rule) -> Rule {
     if format != "1" {
         return rule;
