@@ -236,6 +236,45 @@ fn secrets_are_hidden_only_in_what_is_printed() {
 
 #[test]
 #[ignore = "slow"]
+fn a_secret_in_a_packet_a_reply_or_a_message_reaches_no_file() {
+    let user = User::new();
+    let peer = r#"import os, socket, time
+key = os.environ["KEY"]
+listener = socket.create_server(("0.0.0.0", 7000))
+print("up", flush=True)
+for _ in range(20):
+    time.sleep(0.1)
+    for text in (f"*2\r\n$4\r\nAUTH\r\n${len(key)}\r\n{key}\r\n", f"\0{'x' * 70}{key}"):
+        socket.create_connection(("10.0.0.1", 7000)).sendall(text.encode())
+time.sleep(9999)"#;
+    user.write("peer.py", peer);
+    let refuses = r#"s/"type":"note_ok"/"type":"error","code":11,"text":"not '$KEY'"/'"#;
+    user.write("refuses.sh", &format!("{}; {refuses}", ECHO.trim_end_matches('\'')));
+    user.write("rejects.sh", r#"grep -q dump && v=fail; echo '{"verdict":"'${v:-pass}'","property":"p"}'"#);
+    let gossip = r#"echo '{"src":"n1","dest":"n2","body":{"type":"hi","key":"'$KEY'"}}'"#;
+    let hears = r#"read line; echo "$line" | sh echo.sh; case $line in *'"node_id":"n1"'*)"#;
+    let hears = hears.replace("echo.sh", "${0%/*}/echo.sh");
+    user.write("node.sh", &format!("{hears} {gossip};; esac; read line; exit 3"));
+    let server = NOTES.replace("nodes = 1", "nodes = 2").replace("echo.sh", "refuses.sh");
+    let campaigns = format!(
+        "[s]\ntarget = 'server'\n[s.set]\n{server}node = 'python3 -S peer.py'\nchecker = 'sh rejects.sh'\n\
+         [n]\ntarget = 'echo'\nset = {{ node = 'sh node.sh', nodes = 2 }}"
+    );
+    user.write("misrule.toml", &campaigns);
+    let hidden_in_server = ["AUTH ********", "xx********", "not {env:MISRULE_ENV_KEY}"];
+    for (name, hidden) in [("s", &hidden_in_server[..]), ("n", &[r#"{env:MISRULE_ENV_KEY}\",\"type"#])] {
+        let flags = "--seed 1 --faults none --no-minimize --workers 0 --executions 5";
+        user.expect(&format!("fuzz {name} --set env.KEY={SECRET} {flags} --out {name}"), 1);
+        let all = text(&user.0.shell(&format!("find {PROJECT}/{name} -type f -exec cat {{}} +")).stdout);
+        assert!(!all.contains(&SECRET[..8]), "{name}");
+        for text in hidden {
+            assert!(all.contains(text), "{name}: {text}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_server_gets_the_code_and_the_named_paths_of_the_home_directory() {
     let user = User::new();
     let shown = ".gem/gems/a/data .tool/versions/1/data .config/mise/config.toml .config/a .config/b \

@@ -90,6 +90,19 @@ pub fn without_secrets(text: &str) -> Cow<'_, str> {
     text
 }
 
+/// The bytes with stars in place of those values. They keep their length, which a protocol may have stated.
+pub fn masked(bytes: &[u8]) -> Cow<'_, [u8]> {
+    let mut bytes = Cow::Borrowed(bytes);
+    for (_, value) in SECRETS.read().unwrap_or_else(PoisonError::into_inner).keys() {
+        for at in 0..bytes.len() {
+            if bytes[at..].starts_with(value.as_bytes()) {
+                bytes.to_mut()[at..at + value.len()].fill(b'*');
+            }
+        }
+    }
+    bytes
+}
+
 /// Like [`without_secrets`], for a text that may never be printed. A precision, as in `{:.300}`, cuts it only
 /// afterward, so that no start of a secret is left.
 pub struct WithoutSecrets<T>(pub T);
@@ -102,7 +115,7 @@ impl<T: Display> Display for WithoutSecrets<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{WithoutSecrets, with_variables, without_secrets};
+    use super::{WithoutSecrets, masked, with_variables, without_secrets};
 
     #[test]
     fn a_value_is_filled_in_by_its_name_and_hidden_again() {
@@ -113,6 +126,8 @@ mod tests {
         assert_eq!(filled, "awhat a node getsb ${env:X} {x}");
         assert_eq!(without_secrets(&filled), filled);
         assert_eq!(format!("{:.14}", WithoutSecrets(format!("is {secret}"))), "is {env:CARGO_");
+        let stars = "*".repeat(secret.len());
+        assert_eq!(masked(format!("a{secret}{secret}").as_bytes()), format!("a{stars}{stars}").as_bytes());
         for (text, error) in [
             ("{env:NOBODY_SETS_THIS}", "the variable NOBODY_SETS_THIS is not set"),
             ("{env:PATH", "is not closed"),

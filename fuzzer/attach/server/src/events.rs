@@ -1,5 +1,6 @@
 //! Collects the events inside a step for reports, in bounded memory.
 
+use misrule_launch::without_secrets;
 use misrule_workloads::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED, Reply};
 use misrule_world::Call;
 use misrule_world::inspect::{Event, EventKind, Events, Outcome};
@@ -56,6 +57,7 @@ impl EventBuffer {
 
 /// Without its mark, a list that is cut would seem to have lost elements.
 fn cut(text: &str) -> String {
+    let text = without_secrets(text);
     let mark = if text.chars().nth(CHARS_MAX).is_some() { "..." } else { "" };
     format!("{text:.CHARS_MAX$}{mark}")
 }

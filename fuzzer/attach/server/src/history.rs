@@ -102,9 +102,10 @@ impl History {
         &self.text
     }
 
-    /// The lines since the last call.
+    /// The lines since the last call, for a report.
     pub(crate) fn take_new(&mut self) -> String {
-        self.text[std::mem::replace(&mut self.traced, self.text.len())..].to_owned()
+        let new = &self.text[std::mem::replace(&mut self.traced, self.text.len())..];
+        misrule_launch::without_secrets(new).into_owned()
     }
 
     /// Gives a specification the entries that it has not seen, as events.

@@ -8,9 +8,9 @@ use crate::execution::{Execution, Stage, TICK};
 use crate::output::Line;
 use crate::patterns::shape;
 use crate::running::{Ends, Running, Written, command_of};
-use misrule_kernel::net::Packet;
+use misrule_kernel::net::{Body, Packet};
 use misrule_kernel::{Disorder, Machine, State};
-use misrule_launch::{Program, WithoutSecrets, report_sources, wants_sources, without_secrets};
+use misrule_launch::{Program, WithoutSecrets, masked, report_sources, wants_sources, without_secrets};
 use misrule_tracer::{Clock, Identity, Reached};
 use misrule_world::inspect::EventKind;
 use misrule_world::{Cluster, Context, NodeId, Timing, log, machine, mix};
@@ -35,7 +35,13 @@ pub(crate) struct Message {
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.packet.fmt(f)
+        let mut shown = self.packet.clone();
+        if let Body::Data(bytes) | Body::Datagram { bytes, .. } = &mut shown.body
+            && let Cow::Owned(hidden) = masked(bytes)
+        {
+            *bytes = hidden;
+        }
+        shown.fmt(f)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::snapshot::ClusterCopy;
 use crate::waits;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
-use misrule_launch::{own_call, without_secrets};
+use misrule_launch::{masked, own_call, without_secrets};
 use misrule_models::stable_hash;
 use misrule_tracer::{Inexact, Series};
 use misrule_workloads::Counts;
@@ -148,7 +148,9 @@ impl NodeStep<'_> {
         let execution = &mut *self.execution;
         match &packet.body {
             Body::Connect => execution.coverage.labels.forget(packet.from, packet.to),
-            Body::Data(bytes) => packet.label = execution.coverage.labels.see(packet.from, packet.to, bytes),
+            Body::Data(bytes) => {
+                packet.label = execution.coverage.labels.see(packet.from, packet.to, &masked(bytes));
+            }
             _ => {}
         }
         let bytes = if let Body::Data(bytes) | Body::Datagram { bytes, .. } = &packet.body {
@@ -164,11 +166,11 @@ impl NodeStep<'_> {
         execution.counts.sent(true);
         execution.server_counts.packets += u64::from(to != me);
         execution.suite.has_sent |= to != me && !bytes.is_empty() && self.config.node(me).has_suite();
+        let message = Message { packet, due: execution.now + self.latency(to) };
         if self.config.logs_packets {
-            execution.log(me, format_args!("sends n{} {packet:?}", to + 1));
+            self.execution.log(me, format_args!("sends n{} {message:?}", to + 1));
         }
-        let due = execution.now + self.latency(to);
-        self.cx.send(to, Message { packet, due });
+        self.cx.send(to, message);
     }
 
     /// Each link has its latency for the whole execution, so packets keep their order.

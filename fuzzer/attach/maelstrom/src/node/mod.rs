@@ -63,7 +63,8 @@ pub(crate) struct Message {
 impl fmt::Debug for Message {
     /// The body, as JSON with its fields in order.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.body.is_null() { f.write_str(&self.text) } else { Display::fmt(&self.body, f) }
+        let body: &dyn Display = if self.body.is_null() { &self.text } else { &self.body };
+        write!(f, "{}", WithoutSecrets(body))
     }
 }
 
