@@ -119,7 +119,7 @@ fn schedules_of_b62cabf_keep_their_verdicts_and_trace_hashes() {
 
 #[test]
 #[ignore = "slow"]
-fn schedules_of_aff9d82_keep_their_verdicts_and_trace_hashes() {
+fn nightly_schedules_of_aff9d82_keep_their_verdicts_and_trace_hashes() {
     keeps_verdicts_and_trace_hashes("aff9d82", 43, &[]);
 }
 

@@ -117,7 +117,7 @@ fn the_servers_of_fc500408_keep_their_verdicts() {
 /// Most verdicts depend on one fault of servers, and would change if that fault became another or none.
 #[test]
 #[ignore = "needs redis-server"]
-fn the_servers_of_7a93cb2_keep_their_verdicts() {
+fn nightly_the_servers_of_7a93cb2_keep_their_verdicts() {
     let (folder, project) = unpacked("7a93cb2/server.txt", "misrule");
     folder.compile("racy.c", "racy", "-pthread");
     assert_eq!(project.upgrade(), (17, vec![], vec![]));
