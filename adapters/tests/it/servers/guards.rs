@@ -249,7 +249,11 @@ fn nightly_an_experiment_on_granularities_has_long_campaigns_and_measures_them()
     // The campaign `other` comes first and gets the same settings, but the result must name `s`.
     project.write("misrule.toml", &project.read("misrule.toml").replace("s.py other", "s.py s"));
     let hasty = project.run("experiment s --lens words --time 9m --workers 1 --dry-run");
-    assert!(text(&hasty.stderr).contains("give at least --time "), "{hasty:?}");
+    // The figure grows on a slower machine.
+    let advice = text(&hasty.stderr);
+    let minutes =
+        advice.split_once("give at least --time ").and_then(|it| it.1.split_once('m')?.0.parse().ok());
+    assert!(minutes >= Some(15), "{hasty:?}");
     let planned = project.run("experiment s --lens words --time 30m --workers 1 --out ../e --dry-run");
     assert!(planned.status.success() && !text(&planned.stderr).contains("at least"), "{planned:?}");
     let plan = project.read("e/experiment.toml");

@@ -24,14 +24,15 @@ pub(super) fn obligations(outcome: &Outcome, corpus: &Corpus) -> Vec<Obligation>
 
 fn guards(outcome: &Outcome, corpus: &Corpus) -> Option<Obligation> {
     let Summary { idle_guards: idle, passed_guards: passed, .. } = &outcome.summary;
-    let all = (corpus.guards().count() + corpus.unrun.len()) as u64;
+    let guards: Vec<_> = corpus.guards().collect();
+    let all = (guards.len() + corpus.unrun.len()) as u64;
     let drifted =
         idle.iter().map(|path| format!("{path} has drifted or is inconclusive; run `regress --repair`"));
-    let late = corpus.guards().find(|name| !idle.contains(*name) && !passed.contains(*name));
+    let late = guards.iter().find(|name| !idle.contains(**name) && !passed.contains(**name));
     let late = late.map(|name| format!("the campaign ended before {name} did; give it more time"));
     let reasons: Vec<String> = corpus.unrun.iter().cloned().chain(drifted).chain(late).collect();
     let lack = format!("not every kept schedule was checked: {}", reasons.join("; "));
-    let checked = corpus.guards().filter(|name| passed.contains(*name)).count() as u64;
+    let checked = guards.iter().filter(|name| passed.contains(**name)).count() as u64;
     (all > 0).then(|| Obligation::new("guards", checked, all, lack).needs(Demand::ALWAYS))
 }
 

@@ -144,8 +144,9 @@ impl Testing<'_, '_> {
         }
         if let Some(property) = near.undecided.filter(|_| self.loaded.wanted().is_none()) {
             let text = format!(
-                "inconclusive: a neighbor breaks `{property}`, as does a schedule of an earlier release \
-                 beside it; run `{} regress --update`, which records what tells their failures apart",
+                "inconclusive: a neighbor breaks `{property}`, as does a schedule beside it whose \
+                 fingerprint is outdated; run `{} regress --update`, which records what tells their \
+                 failures apart",
                 self.session.name
             );
             return self.conclude(Outcome::Unknown, &text);
