@@ -109,6 +109,21 @@ fn a_campaign_reports_failures_of_one_property_that_need_other_faults() {
 
 #[test]
 #[ignore = "slow"]
+fn nightly_two_failures_are_reported_although_one_needs_all_faults_of_the_other() {
+    // A kill of n1 is enough, and one of n2 needs a pause too.
+    let checker = r#"h=$(cat); has() { echo "$h" | grep -q "\"$1\".*$2"; }
+        has kill '"node":1' || { has kill '"node":2' && has pause; } && v=fail
+        echo '{"verdict":"'${v:-pass}'","property":"ships"}'"#;
+    let store = checked_by(checker).with("nodes", &2);
+    let flags = "--contract no-stop,no-failpoint --stop-after 0 --executions 16 --steps-max 60";
+    let output = store.fuzz(&format!("{flags} --faults kill=500,pause=300,crash=0,cut=0 --strategy rounds"));
+    let told = json(&output);
+    let needs = told["failures"].as_array().unwrap().iter().map(|it| it["faults"].as_array().unwrap().len());
+    assert_eq!(needs.collect::<BTreeSet<_>>(), [1, 2].into(), "{}", text(&output.stdout));
+}
+
+#[test]
+#[ignore = "slow"]
 fn nightly_a_failure_that_an_earlier_release_has_recorded_without_evidence_is_still_that_failure() {
     let store = application(&[("worker.sh", "exit 3")]);
     store.on_steps("replay", "timer 1 1s; kill 3; recover 1,2,3");

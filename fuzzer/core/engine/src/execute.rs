@@ -80,7 +80,7 @@ pub fn execute(
 }
 
 /// The part of [`execute`] after step 0. It adds to `out`.
-pub(crate) fn follow(
+pub fn follow(
     run: &mut dyn Run,
     mode: Mode,
     choices: &[Choice],

@@ -55,7 +55,7 @@ pub use draw::ChoiceGenerator;
 pub use draw::clients::draw_argument;
 pub use draw::disk::{draw_keep, draw_outcome, draw_power_loss};
 pub use examination::Examination;
-pub use execute::{Chooser, IfDisabled, Mode, TailChooser, apart, execute, execute_explicit, resume};
+pub use execute::{Chooser, IfDisabled, Mode, TailChooser, apart, execute, execute_explicit, follow, resume};
 pub use execution::{Execution, Participants, Recovered, RecoveryEnd, Unwatched, Watcher};
 pub use failure::{Failure, Opened, Profile, Shrunk};
 pub use fingerprint::Fingerprint;

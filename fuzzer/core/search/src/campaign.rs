@@ -215,14 +215,14 @@ impl Campaign<'_> {
     }
 
     /// Whether failures count as they arrive, instead of in task order. Tasks of a slow target take long, so
-    /// its campaign waits for earlier tasks only if it has a budget. Then the result must be the same with
+    /// its campaign waits for earlier tasks only if it has a limit. Then the result must be the same with
     /// any number of workers.
     pub fn counts_on_arrival(&self) -> bool {
-        self.target.capabilities().is_slow && !self.has_budget()
+        self.target.capabilities().is_slow && !self.has_limit()
     }
 
     /// Whether it ends after a number of steps or executions, and not only by the clock.
-    pub(crate) fn has_budget(&self) -> bool {
+    pub(crate) fn has_limit(&self) -> bool {
         self.options.stop_after_executions.or(self.options.stop_after_steps).is_some()
     }
 

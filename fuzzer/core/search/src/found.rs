@@ -1,7 +1,7 @@
 //! A failing execution, before it is minimized.
 
 use crate::outline::Outline;
-use misrule_engine::bugs::OnBase;
+use misrule_engine::bugs::{Faults, OnBase};
 use misrule_engine::{Capture, Class, Combination, Failure, Fingerprint, Source};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Violation};
@@ -31,6 +31,8 @@ pub struct Found {
     pub combination: Combination,
     /// Its outline, if it was kept only because that is unlike earlier ones.
     pub outlier: Option<Outline>,
+    /// The faults that it needs, if nodes are processes and the search goes on after it.
+    pub needs: Option<Faults>,
     /// Whether open bugs name its property, but it lacks a need of each. It is then likely to be new.
     pub lacks_need: bool,
     /// The answer of the base build, if the execution ends its process and so gets no job.
@@ -53,6 +55,7 @@ impl Found {
             seed: None,
             combination: Combination::default(),
             outlier: None,
+            needs: None,
             lacks_need: false,
             base: None,
         }

@@ -8,7 +8,7 @@ use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::task::{Place, Task, TaskResult};
 use misrule_engine::bugs::{Bench, Bug, Case, Excuse, OnBase};
-use misrule_engine::{Attempts, Budget, Drawn, Failure, Opened, settings_with};
+use misrule_engine::{Attempts, Budget, Drawn, Failure, Opened, Profile, settings_with};
 use misrule_world::{Contract, Setup, mix};
 use serde::{Deserialize, Serialize};
 
@@ -117,7 +117,11 @@ fn minimize(
         Failure::examine_captured(opened, seed, violation, choices, found.captured, budget, &mut goes_on);
     let excuse = excuse_minimized(campaign, &setup, seed, &failure, &close).map_or(excuse, Excuse::By);
     let known = excuse.bug().is_some() || campaign.has_kept(&failure);
-    let failure = Failure { found: found.choices, seed: own_seed, combination, known, excuse, ..failure };
+    // Without a capture, the failure has not shown again.
+    let of_needs = found.needs.filter(|_| failure.capture().is_some()).map(Profile::of_faults);
+    let profile = failure.profile.or(of_needs);
+    let failure =
+        Failure { found: found.choices, seed: own_seed, combination, known, excuse, profile, ..failure };
     Ok(compared(failure, observer))
 }
 

@@ -2,10 +2,12 @@
 //!
 //! If all bugs of a target break one property, a frequent bug fills any sample of the failing executions. An
 //! *outlier* is one that no earlier one explains: it lacks a kind of step of each, or fails in another kind.
-//! Where nodes are processes, all executions have the same kinds of steps, so only the faults count.
+//!
+//! Where nodes are processes, all executions have the same kinds of steps. There a task tests which faults
+//! each failing execution [needs](misrule_engine::bugs::needed_faults), and only those count.
 
-use misrule_engine::bugs::Need;
-use misrule_engine::{Failure, Fingerprint};
+use misrule_engine::Fingerprint;
+use misrule_engine::bugs::Faults;
 use misrule_world::{Choice, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +34,6 @@ fn step_kind(choice: Choice) -> Option<StepKind> {
 pub struct Outline {
     kinds: BTreeSet<StepKind>,
     last: Option<StepKind>,
-    faults: BTreeSet<Need>,
 }
 
 impl Outline {
@@ -40,19 +41,7 @@ impl Outline {
         // `collect` would sort all steps first.
         let mut kinds = BTreeSet::new();
         kinds.extend(choices.iter().copied().filter_map(step_kind));
-        Self { kinds, ..Self::default() }.ending_like(choices)
-    }
-
-    pub(crate) fn of_faults(faults: BTreeSet<Need>) -> Self {
-        Self { faults, ..Self::default() }
-    }
-
-    /// That of a failure's shortest schedule.
-    pub(crate) fn of_failure(failure: &Failure) -> Self {
-        match failure.profile.as_ref().filter(|_| failure.capture().is_some()) {
-            Some(profile) => Self::of_faults(profile.faults().clone()),
-            None => Self::of(&failure.minimized),
-        }
+        Self { kinds, last: None }.ending_like(choices)
     }
 
     /// The same kinds of steps, failing where `choices` do.
@@ -62,26 +51,46 @@ impl Outline {
 
     /// Whether the bug of this schedule may be that of the other too.
     pub(crate) fn explains(&self, other: &Self) -> bool {
-        self.last == other.last && self.kinds.is_subset(&other.kinds) && self.faults.is_subset(&other.faults)
+        self.last == other.last && self.kinds.is_subset(&other.kinds)
     }
 }
 
-/// The outlines of the outliers that were kept.
+/// What tells apart the failing executions that were kept.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Outlines(BTreeMap<Fingerprint, Vec<Outline>>);
+pub(crate) struct Outlines {
+    of_outliers: BTreeMap<Fingerprint, Vec<Outline>>,
+    /// The smallest sets come first.
+    needs: BTreeMap<Fingerprint, Vec<Faults>>,
+}
 
 impl Outlines {
     /// Whether a fingerprint that was seen this often may have another outline.
     pub(crate) fn has_room(&self, fingerprint: Fingerprint, seen: u64) -> bool {
-        self.0.get(&fingerprint).map_or(0, Vec::len) < PER_DOUBLING * (seen.max(1).ilog2() as usize + 1)
+        self.of_outliers.get(&fingerprint).map_or(0, Vec::len)
+            < PER_DOUBLING * (seen.max(1).ilog2() as usize + 1)
     }
 
     /// Adds an outline unless an earlier one explains it. Returns whether it was added.
     pub(crate) fn add(&mut self, fingerprint: Fingerprint, outline: &Outline) -> bool {
-        let earlier = self.0.entry(fingerprint).or_default();
+        let earlier = self.of_outliers.entry(fingerprint).or_default();
         let is_new = !earlier.iter().any(|earlier| earlier.explains(outline));
         if is_new {
             earlier.push(outline.clone());
+        }
+        is_new
+    }
+
+    /// The faults that the earlier executions with this fingerprint need.
+    pub(crate) fn needs(&self, fingerprint: Fingerprint) -> &[Faults] {
+        self.needs.get(&fingerprint).map_or(&[], Vec::as_slice)
+    }
+
+    /// Adds the faults that an execution needs. Returns whether no earlier one needs the same.
+    pub(crate) fn add_needs(&mut self, fingerprint: Fingerprint, needs: &Faults) -> bool {
+        let earlier = self.needs.entry(fingerprint).or_default();
+        let is_new = !earlier.contains(needs);
+        if is_new {
+            earlier.insert(earlier.partition_point(|it| it.len() <= needs.len()), needs.clone());
         }
         is_new
     }

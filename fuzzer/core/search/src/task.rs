@@ -41,7 +41,7 @@ pub struct Task {
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     /// Whether more time has withdrawn a verdict so far.
     pub(crate) has_withdrawn: bool,
-    /// The outlines of the outliers so far.
+    /// What tells apart the failing executions so far.
     pub(crate) outlines: Outlines,
     /// How many new failures end the task; 0 for no limit.
     pub(crate) stop_after_failures: usize,

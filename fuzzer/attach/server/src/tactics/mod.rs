@@ -45,13 +45,17 @@ const NUMBERS: Numbers = Numbers {
 
 struct ServerTactics;
 
-/// The choice with a kill in place of its crash.
-fn without_power_loss(choice: Choice) -> Choice {
-    if let Choice::Crash { node, .. } | Choice::CrashAt { node, .. } = choice {
-        return Choice::Kill { node };
+/// The choice with a kill in place of its crash, or with a stop in place of its kill.
+fn milder(choice: Choice) -> Choice {
+    let ending_in =
+        |then| choice.failpoint().map_or(choice, |it| Failpoint { then, ..it }.at(choice.about().0));
+    match choice {
+        Choice::Crash { node, .. } | Choice::CrashAt { node, .. } => Choice::Kill { node },
+        Choice::Kill { node } => Choice::Stop { node },
+        Choice::Failpoint { then: Then::Crash, .. } => ending_in(Then::Kill),
+        Choice::Failpoint { then: Then::Kill, .. } => ending_in(Then::Stop),
+        _ => choice,
     }
-    let crashing = choice.failpoint().filter(|point| point.then == Then::Crash);
-    crashing.map_or(choice, |point| Failpoint { then: Then::Kill, ..point }.at(choice.about().0))
 }
 
 impl Tactics for ServerTactics {
@@ -67,19 +71,16 @@ impl Tactics for ServerTactics {
         let mut weaker = Vec::with_capacity(choices.len());
         // Without this, the next requests would reach the server that is ending.
         let wait = Choice::Timer { node: 0, timer: Cluster::SECOND };
-        for (at, &choice) in choices.iter().enumerate() {
+        let mut killed_by_failpoint = 0_u64;
+        for &choice in choices {
             match choice {
-                Choice::Kill { node } => weaker.extend([Choice::Stop { node }, wait]),
-                Choice::Failpoint { node, function, call, hold, then: Then::Kill } => {
-                    weaker.push(Choice::Failpoint { node, function, call, hold, then: Then::Stop });
-                }
+                Choice::Kill { .. } => weaker.extend([milder(choice), wait]),
                 // Only the restart of a former crash shows when its failpoint has struck.
-                Choice::Restart { node }
-                    if choices[..at].iter().any(|it| it.ending() == Some(Choice::Kill { node })) =>
-                {
-                    weaker.push(wait);
-                }
-                _ => weaker.push(without_power_loss(choice)),
+                Choice::Restart { node } if killed_by_failpoint >> node & 1 != 0 => weaker.push(wait),
+                _ => weaker.push(milder(choice)),
+            }
+            if let Some(Choice::Kill { node }) = choice.ending() {
+                killed_by_failpoint |= 1 << node;
             }
         }
         (weaker != choices).then_some(weaker)

@@ -99,3 +99,35 @@ fn a_failpoint_that_ends_in_a_crash_is_weakened_to_one_that_kills_and_then_stops
     let weaker = all.map(|choice| super::TACTICS.weakened(&[choice]));
     assert_eq!(weaker, [None, None, Some(vec![all[1]]), Some(vec![all[2]])]);
 }
+
+#[test]
+fn a_failure_repeats_an_earlier_one_only_if_the_faults_of_that_one_are_enough() {
+    use misrule_engine::bugs::{Faults, needed_faults};
+    let crash = Choice::Crash { node: 0, keep: misrule_world::Keep::NONE };
+    let choices = [Choice::Pause { node: 1 }, WAIT, crash, Choice::Wipe { node: 2 }];
+    let faults = |words: &str| words.split_whitespace().map(|it| it.parse().unwrap()).collect::<Faults>();
+    // Each word of a bug stands for a fault that it needs, with those that do as well.
+    for (bug, earlier, needs, executions) in [
+        ("pause", &[][..], "pause", 3),
+        ("crash", &[], "crash", 4),
+        ("crash|kill|stop", &[], "stop", 5),
+        ("crash|kill", &["kill"], "kill", 1),
+        ("crash", &["kill"], "crash", 5),
+        ("pause", &["wipe"], "pause", 4),
+        ("pause wipe", &["wipe"], "pause wipe", 4),
+        ("pause", &["", "cut", "pause"], "pause", 2),
+        ("pause wipe", &["pause wipe"], "pause wipe", 3),
+        ("wipe", &["pause wipe"], "wipe", 3),
+    ] {
+        let earlier: Vec<Faults> = earlier.iter().map(|it| faults(it)).collect();
+        let mut count = 0;
+        let mut fails = |choices: &[Choice]| {
+            count += 1;
+            let has = |any: &str| choices.iter().any(|choice| any.split('|').any(|it| it == choice.word()));
+            bug.split(' ').all(has).then(|| choices.to_vec())
+        };
+        let names = misrule_world::Vocabulary::default();
+        let found = needed_faults(super::TACTICS, &names, &choices, &earlier, &mut fails);
+        assert_eq!((found, count), (faults(needs), executions), "{bug} after {earlier:?}");
+    }
+}

@@ -5,12 +5,14 @@
 
 mod base;
 mod case;
+mod faults;
 mod need;
 mod propose;
 mod rule;
 
 pub use base::OnBase;
 pub use case::{Bench, Case, weakenings};
+pub use faults::{Faults, needed_faults};
 pub use need::Need;
 pub(crate) use need::name_of;
 pub use propose::{BUDGET, NEIGHBORS, Neighborhood};

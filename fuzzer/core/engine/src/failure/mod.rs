@@ -48,7 +48,8 @@ pub struct Failure {
     pub settings_needed: Option<Vec<String>>,
     /// Whether the failure needs every one of the minimized choices.
     pub minimal: bool,
-    /// What tells it from other failures with its fingerprint. `None` unless it is minimal.
+    /// What tells it from other failures with its fingerprint. `None` unless it is minimal, or the search
+    /// has [tested](crate::bugs::needed_faults) which faults it needs.
     pub profile: Option<Profile>,
     /// Executions that minimizing took.
     pub executions_minimize: u64,

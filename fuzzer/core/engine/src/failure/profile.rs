@@ -3,7 +3,7 @@
 //! Minimized schedules of one bug differ too: one has a heartbeat where another has a request. So the kinds
 //! need only be mostly the same, and requests count as alike if one can replace the other.
 
-use crate::bugs::{Need, name_of};
+use crate::bugs::{Faults, Need, name_of};
 use crate::draw::clients::with_operation;
 use crate::examination_of;
 use crate::execution::Execution;
@@ -35,7 +35,7 @@ type Kinds = BTreeSet<Kind>;
 /// The kinds of faults and other steps that a failing schedule needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
-    faults: BTreeSet<Need>,
+    faults: Faults,
     /// The kinds in the schedule, and in its variants that still fail with other operations.
     variants: BTreeSet<Kinds>,
 }
@@ -44,17 +44,22 @@ impl Profile {
     /// The profile of `choices`, which fail with `fingerprint` on `run`.
     pub fn of(run: &mut dyn Run, seed: u64, fingerprint: Fingerprint, choices: &[Choice]) -> Self {
         let faults = Need::of_faults(choices, run.vocabulary());
-        // Other requests and waits would mostly do as well, and it costs too much to try them.
         if examination_of(run).captures_failures {
-            return Self { faults, variants: [Kinds::new()].into() };
+            return Self::of_faults(faults);
         }
         let others = with_other_operations(run, seed, fingerprint, choices);
         let all = others.iter().map(Vec::as_slice).chain([choices]);
         Self { faults, variants: all.map(|choices| kinds(run.vocabulary(), choices)).collect() }
     }
 
+    /// The profile of a failure of processes. Other requests and waits would mostly do as well as its own,
+    /// and it costs too much to try them.
+    pub fn of_faults(faults: Faults) -> Self {
+        Self { faults, variants: [Kinds::new()].into() }
+    }
+
     /// The faults that the schedule needs.
-    pub fn faults(&self) -> &BTreeSet<Need> {
+    pub fn faults(&self) -> &Faults {
         &self.faults
     }
 

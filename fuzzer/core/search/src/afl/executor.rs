@@ -11,6 +11,7 @@ use crate::counts::Counts;
 use crate::driver::{Driver, PathSection, Route, ancestors};
 use crate::observed::{Observed, Recorder};
 use crate::path::Path;
+use crate::recipe::Recipe;
 use crate::recovery::Recoveries;
 use crate::snapshots::{Branch, Order, Snapshots, TaskContext};
 use crate::strategy::{Strategy, is_allowed};
@@ -21,7 +22,7 @@ use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
 use misrule_engine::haste::Haste;
 use misrule_engine::sampler::DiskStats;
-use misrule_engine::{Chooser, Combination, Mode, Watcher, apart, execute, resume};
+use misrule_engine::{Chooser, Combination, Execution, Mode, Watcher, apart, execute, follow, resume};
 use misrule_world::function_coverage::FunctionCollector;
 use misrule_world::{Choice, Report, Rng, Run, SetupError};
 use std::cell::RefCell;
@@ -123,6 +124,36 @@ impl<'a> WorldExecutor<'a> {
         observed.draws = mode.seed;
         observed.combination = recipe.combination;
         Ok(())
+    }
+
+    /// See [`FuzzLoop::fails_too`](super::FuzzLoop::fails_too).
+    pub(super) fn fails_too(
+        &mut self,
+        choices: &[Choice],
+        archive: &Archive,
+        seen: &Seen,
+    ) -> Option<Vec<Choice>> {
+        let Self { settings, campaign, .. } = *self;
+        let last = &self.observers.0.observed;
+        let fingerprint = last.execution.fingerprint()?;
+        let recipe =
+            &Recipe { draws: Some(last.draws), combination: last.combination, ..Recipe::of(0, Vec::new()) };
+        let searched = settings.mode(recipe, last.is_keyed);
+        let mode = settings.measuring.map_or(searched, |measuring| measuring.widen(searched));
+        let _haste = Haste::counting([fingerprint].into_iter().filter(|_| !seen.has_withdrawn).collect());
+        let execution = if let Some(copier) = settings.copier {
+            let mut go_on = |run: &mut dyn Run, _, report: &mut Report, observed: &mut Observed| {
+                observed.trace.record(0, run, report, false);
+                follow(run, mode, choices, None, &mut observed.trace, report, &mut observed.execution);
+            };
+            let order = Order { copier, recipe, mode, archive, campaign, is_reported: &|_| false };
+            let mut observed = Observed::default();
+            self.snapshots.run_from_copy(order, &mut go_on, &mut observed).ok()?;
+            observed.execution
+        } else {
+            Execution::of(&mut *campaign.open(last.combination).ok()?, mode.seed, mode.watch, choices)
+        };
+        (execution.fingerprint() == Some(fingerprint)).then_some(execution.choices)
     }
 
     fn execute_from_copy(

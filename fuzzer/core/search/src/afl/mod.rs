@@ -297,6 +297,12 @@ impl<'a> FuzzLoop<'a> {
         Ok(state.solutions().count() > solutions)
     }
 
+    /// Executes a variation of the last execution, which has failed. Returns the choices that ran if it fails
+    /// in the same way. It counts nowhere, and guides nothing.
+    pub(crate) fn fails_too(&mut self, choices: &[Choice]) -> Option<Vec<Choice>> {
+        self.executor.fails_too(choices, self.state.metadata().ok()?, self.state.metadata().ok()?)
+    }
+
     /// The observations of the last execution.
     pub(crate) fn observed(&self) -> &Observed {
         &self.executor.observers.0.observed

@@ -34,8 +34,8 @@ pub(crate) struct Settings {
     pub(crate) numbers: &'static Numbers,
     /// Set if snapshots are copies of processes.
     pub(crate) copier: Option<&'static dyn Copier>,
-    /// Whether only the first failure with each fingerprint and its outliers are confirmed, examined or
-    /// saved. That pays only where confirming one means to boot processes.
+    /// Whether only the first failure with each fingerprint and those unlike it are confirmed, examined
+    /// or saved. That pays only where confirming one means to boot processes.
     pub(crate) only_counts_repeats: bool,
     pub(crate) has_scenario: bool,
     pub(crate) recovery: RecoveryWhen,

@@ -4,8 +4,8 @@ use super::TaskRunner;
 use crate::found::Found;
 use crate::outline::Outline;
 use crate::summary::Summary;
-use misrule_engine::bugs::{Need, weakenings};
-use misrule_engine::{Capture, Fingerprint, tactics_of};
+use misrule_engine::bugs::{Faults, needed_faults, weakenings};
+use misrule_engine::{Fingerprint, tactics_of};
 use misrule_world::{Choice, Violation};
 
 impl TaskRunner<'_> {
@@ -20,12 +20,45 @@ impl TaskRunner<'_> {
         let capture = || observed.capture.clone().or_else(|| observed.trace.capture(self.fuzz.run()));
         let captured = is_new.then(capture).flatten();
         self.count(fingerprint);
-        if let Some((violation, choices)) = solution {
-            self.found(violation, choices, is_new, captured);
-        } else if let Some(outlier) = self.first_without_need().or_else(|| self.outlier()) {
-            self.observer.failed(&outlier);
-            self.result.found.push(outlier);
+        let sampled =
+            solution.map(|(violation, choices)| Found { captured, ..self.last_as_found(violation, choices) });
+        let picked = sampled.or_else(|| self.first_without_need());
+        let found = if self.campaign.target.capabilities().replays_exactly {
+            picked.or_else(|| self.outlier())
+        } else {
+            self.with_needs(picked, is_new)
+        };
+        if let Some(found) = found {
+            self.add_found(found, is_new);
         }
+    }
+
+    /// Tests which faults the last execution needs. Returns it if it is `picked` already, or if no earlier
+    /// one needs the same.
+    fn with_needs(&mut self, picked: Option<Found>, is_new: bool) -> Option<Found> {
+        let may_end = |it: &Found| (is_new || it.lacks_need) && !self.campaign.continues_after(it);
+        if !self.campaign.tells_bugs_apart() || picked.as_ref().is_some_and(may_end) {
+            return picked;
+        }
+        let observed = self.fuzz.observed();
+        let is_picked = picked.is_some();
+        let found = picked.or_else(|| {
+            Some(self.last_as_found(observed.execution.violation.clone()?, observed.choices()))
+        })?;
+        let needs = self.test_needs(&found);
+        let is_unlike = needs.as_ref().is_some_and(|it| self.outlines.add_needs(found.fingerprint, it));
+        (is_picked || is_unlike).then_some(Found { needs, ..found })
+    }
+
+    /// `None` if the time runs out first.
+    fn test_needs(&mut self, found: &Found) -> Option<Faults> {
+        let tactics = tactics_of(self.fuzz.run().enabled());
+        let names = self.fuzz.run().vocabulary().clone();
+        let Self { fuzz, observer, outlines, .. } = self;
+        let mut fails = |choices: &[Choice]| (!observer.has_cut()).then(|| fuzz.fails_too(choices)).flatten();
+        let needs =
+            needed_faults(tactics, &names, &found.choices, outlines.needs(found.fingerprint), &mut fails);
+        (!observer.has_cut()).then_some(needs)
     }
 
     pub(super) fn count(&mut self, fingerprint: Fingerprint) {
@@ -39,21 +72,11 @@ impl TaskRunner<'_> {
         let is_slow = self.campaign.target.capabilities().is_slow;
         let is_urgent = |found: &Found| is_slow && found.lacks_need || self.fuzz.seen(found.fingerprint) == 1;
         self.campaign.has_excuses()
-            && (is_slow || !self.campaign.has_budget())
+            && (is_slow || !self.campaign.has_limit())
             && self.result.found.iter().any(|found| is_urgent(found) && self.campaign.waits_for(found))
     }
 
     /// Adds a failure that may be worth minimizing to the result, and tells the observer.
-    pub(super) fn found(
-        &mut self,
-        violation: Violation,
-        choices: Vec<Choice>,
-        is_new: bool,
-        captured: Option<Capture>,
-    ) {
-        self.add_found(Found { captured, ..self.last_as_found(violation, choices) }, is_new);
-    }
-
     pub(super) fn add_found(&mut self, found: Found, is_new: bool) {
         self.observer.failed(&found);
         self.counted += usize::from(is_new && self.campaign.ends_with(&found));
@@ -100,15 +123,7 @@ impl TaskRunner<'_> {
             return None;
         }
         let choices = observed.choices();
-        let outline = if self.campaign.target.capabilities().replays_exactly {
-            Outline::of(&choices)
-        } else {
-            // A loss of power also shows the bugs that need a kill.
-            let run = self.fuzz.run();
-            let all: Vec<_> =
-                weakenings(tactics_of(run.enabled()), &choices).flatten().chain(choices.clone()).collect();
-            Outline::of_faults(Need::of_faults(&all, run.vocabulary()))
-        };
+        let outline = Outline::of(&choices);
         let is_new = self.outlines.add(fingerprint, &outline);
         is_new.then(|| self.last_as_found(violation.clone(), choices).into_outlier(outline))
     }

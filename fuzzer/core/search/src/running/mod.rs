@@ -435,7 +435,7 @@ impl TaskRunner<'_> {
         let fingerprint = Fingerprint::of(&violation);
         self.count(fingerprint);
         if self.fuzz.count(fingerprint) {
-            self.found(violation, choices, self.fuzz.seen(fingerprint) == 1, None);
+            self.add_found(self.last_as_found(violation, choices), self.fuzz.seen(fingerprint) == 1);
         }
         Ok(())
     }

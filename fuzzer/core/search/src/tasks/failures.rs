@@ -12,11 +12,11 @@ use super::merged::Merged;
 use crate::found::Found;
 use crate::job::Work;
 use crate::outline::Outline;
-use misrule_engine::bugs::OnBase;
+use misrule_engine::bugs::{Faults, OnBase};
 use misrule_engine::{Failure, Fingerprint};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// At most this many outliers of one fingerprint are minimized.
+/// At most this many outliers of one fingerprint are minimized, or executions with other needs.
 const OUTLIERS_MAX: usize = 16;
 
 /// Excusing the executions of one fingerprint may take one in this many of the campaign's steps.
@@ -28,6 +28,8 @@ struct Earlier {
     /// The outlines of their minimal schedules.
     outlines: Vec<Outline>,
     outliers: usize,
+    /// The faults that those need which nothing excuses, where nodes are processes.
+    needs: Vec<Faults>,
     /// Whether one of them has no minimal schedule to compare with, or none yet.
     is_incomparable: bool,
     /// The steps that it took to excuse some of them.
@@ -41,18 +43,27 @@ impl Earlier {
         !self.is_incomparable
             && is_affordable
             && found.outlier.as_ref().is_none_or(|it| self.outliers < OUTLIERS_MAX && is_unexplained(it))
+            && found
+                .needs
+                .as_ref()
+                .is_none_or(|it| self.needs.len() < OUTLIERS_MAX && !self.needs.contains(it))
     }
 
     fn add(&mut self, found: &Found, minimized: Option<&Failure>) {
         self.outliers += usize::from(found.outlier.is_some());
         match minimized {
+            Some(failure) if found.needs.is_some() && !failure.is_excused() => {
+                // A failpoint, for example, may prove unnecessary only in the minimal schedule.
+                let of_minimal = failure.profile.as_ref().map(|it| it.faults().clone());
+                self.needs.extend(of_minimal.filter(|it| found.needs.as_ref() != Some(it)));
+                self.needs.extend(found.needs.clone());
+            }
             Some(failure) if failure.minimal || failure.is_excused() => {
                 self.steps_excusing += failure.steps_excusing;
-                let outline = Outline::of_failure(failure);
+                let outline = Outline::of(&failure.minimized);
                 // Otherwise outliers that all minimize to one schedule could use up the limit.
                 self.outlines.extend(found.outlier.is_some().then(|| outline.ending_like(&found.choices)));
                 self.outlines.push(outline);
-                // An excused failure of processes is not minimized, and explains those with all its faults.
                 self.outlines.extend(found.outlier.clone().filter(|_| failure.is_excused()));
             }
             // It may have used up its whole budget, and so might the next outlier.

@@ -91,6 +91,12 @@ impl Merged {
         if let Some(outline) = &found.outlier {
             return self.outlines.has_room(fingerprint, seen) && self.outlines.add(fingerprint, outline);
         }
+        let has_new_needs = found.needs.as_ref().is_some_and(|it| self.outlines.add_needs(fingerprint, it));
+        // The first that a task has met, with untested needs. Only tasks that run side by side have those.
+        let is_untested = found.needs.is_none() && found.captured.is_some() && !found.lacks_need;
+        if has_new_needs || is_untested {
+            return true;
+        }
         // The sample has one execution for each doubling of the count, and as many that lack a need.
         let kind = |it: &Found| (it.fingerprint, it.lacks_need);
         let sample = self.found.iter().filter(|it| kind(it) == kind(found) && it.outlier.is_none());

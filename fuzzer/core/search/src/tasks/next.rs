@@ -117,7 +117,11 @@ impl Tasks<'_> {
         let mut archive =
             merged.map_or_else(|| Merged::new(&self.campaign).archive, |merged| merged.archive.clone());
         let mut seen = merged.map_or_else(BTreeMap::new, |merged| merged.seen.clone());
+        let mut outlines = merged.map_or_default(|merged| merged.outlines.clone());
         if let Some(previous) = previous {
+            for (found, needs) in previous.found.iter().filter_map(|it| Some((it, it.needs.as_ref()?))) {
+                outlines.add_needs(found.fingerprint, needs);
+            }
             archive.merge(&previous.delta);
             for (fingerprint, count) in &previous.seen {
                 *seen.entry(*fingerprint).or_default() += count;
@@ -134,7 +138,7 @@ impl Tasks<'_> {
             archive,
             seen,
             has_withdrawn: summaries.iter().flatten().any(|summary| summary.has_withdrawn),
-            outlines: merged.map_or_default(|merged| merged.outlines.clone()),
+            outlines,
             stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
             spec_cost: SpecCost::of(summaries.into_iter().flatten()),
             has_differed: self.merged.summary.snapshots.has_differed,
