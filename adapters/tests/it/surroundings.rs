@@ -255,14 +255,20 @@ time.sleep(9999)"#;
     let hears = r#"read line; echo "$line" | sh echo.sh; case $line in *'"node_id":"n1"'*)"#;
     let hears = hears.replace("echo.sh", "${0%/*}/echo.sh");
     user.write("node.sh", &format!("{hears} {gossip};; esac; read line; exit 3"));
+    user.write("tells.sh", &ECHO.replace("'s/", "'s/echo\":\"/&'$KEY'/; s/"));
     let server = NOTES.replace("nodes = 1", "nodes = 2").replace("echo.sh", "refuses.sh");
     let campaigns = format!(
         "[s]\ntarget = 'server'\n[s.set]\n{server}node = 'python3 -S peer.py'\nchecker = 'sh rejects.sh'\n\
-         [n]\ntarget = 'echo'\nset = {{ node = 'sh node.sh', nodes = 2 }}"
+         [n]\ntarget = 'echo'\nset = {{ node = 'sh node.sh', nodes = 2 }}\n\
+         [r]\ntarget = 'echo'\nset = {{ node = 'sh tells.sh', nodes = 1 }}"
     );
     user.write("misrule.toml", &campaigns);
     let hidden_in_server = ["AUTH ********", "xx********", "not {env:MISRULE_ENV_KEY}"];
-    for (name, hidden) in [("s", &hidden_in_server[..]), ("n", &[r#"{env:MISRULE_ENV_KEY}\",\"type"#])] {
+    for (name, hidden) in [
+        ("s", &hidden_in_server[..]),
+        ("n", &[r#"{env:MISRULE_ENV_KEY}\",\"type"#]),
+        ("r", &["echo-is-exact"]),
+    ] {
         let flags = "--seed 1 --faults none --no-minimize --workers 0 --executions 5";
         user.expect(&format!("fuzz {name} --set env.KEY={SECRET} {flags} --out {name}"), 1);
         let all = text(&user.0.shell(&format!("find {PROJECT}/{name} -type f -exec cat {{}} +")).stdout);

@@ -6,6 +6,7 @@ use crate::process::{NodeError, STARTS};
 use crate::recovery::RecoveryDriver;
 use misrule_history::specifications::Cell;
 use misrule_launch::DeadThread;
+use misrule_launch::without_secrets;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_workloads::{Entry, Undecided};
 use misrule_world::histories::{Linearizable, Listener};
@@ -83,7 +84,9 @@ impl WorkloadChecker {
     /// Looks for a violation, updates the shared state, and reports coverage points.
     fn check_step(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         if report.violation.is_none() {
-            report.violation = self.violation(seen);
+            // The message may quote a reply.
+            let hide = |it: Violation| Violation { message: without_secrets(&it.message).into_owned(), ..it };
+            report.violation = self.violation(seen).map(hide);
         }
         let mut execution = self.execution.borrow_mut();
         let paused = bits(seen.up).filter(|node| !seen.links.is_open(*node, *node));

@@ -2,8 +2,9 @@
 
 use crate::process::NodeError;
 use crate::services::SERVICES;
-use misrule_launch::WithoutSecrets;
+use misrule_launch::{WithoutSecrets, without_secrets};
 use misrule_workloads::Invocation;
+use misrule_world::scenario::marks;
 use misrule_world::{NodeId, Numbering};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -143,5 +144,6 @@ pub(crate) fn summarize(body: &Value) -> String {
             let _ = write!(text, " {name}={value}");
         }
     }
-    text
+    // A scenario compares the values. Anyone else prints them.
+    if marks::is_on() { text } else { without_secrets(&text).into_owned() }
 }
