@@ -38,8 +38,7 @@ impl Cause {
         let is_mention =
             |at: &usize| ["exception", "error", "assert"].iter().any(|it| says(lines, *at, &[it]));
         let last = lines.len().checked_sub(1)?;
-        let mut places = vec![(0..last).find(is_mention), (0..last).rfind(is_mention), Some(last)];
-        places.dedup();
+        let places = [(0..last).find(is_mention), (0..last).rfind(is_mention), Some(last)];
         let mut causes: Vec<Self> = places.into_iter().flatten().map(|at| Self::at(lines, at)).collect();
         causes.dedup_by(|next, earlier| earlier.text.ends_with(&next.text));
         // Many programs log each request, which says nothing about an exit that follows.
