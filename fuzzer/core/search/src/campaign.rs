@@ -10,8 +10,10 @@ use crate::signal::{GOALS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use crate::until::FailureNames;
-use misrule_engine::bugs::{Bug, Excuse, OnBase};
-use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Source, Varied};
+use misrule_engine::bugs::{Bug, Excuse, Faults, Need, OnBase, weakenings};
+use misrule_engine::{
+    Attempts, Budget, Combination, Failure, Fingerprint, Profile, Source, Varied, tactics_of,
+};
 use misrule_world::{
     Expectation, FacetId, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target, Violation, mix,
 };
@@ -304,15 +306,25 @@ impl Campaign<'_> {
     }
 
     /// Whether the regression corpus has an entry with this failure's fingerprint, and a similar profile if
-    /// it has one. This executes the entries, so only a worker may call it.
-    pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
-        let Some(profile) = failure.profile.as_ref().filter(|_| self.tells_bugs_apart()) else {
+    /// it has one, or else faults like its `needs`. This executes the entries, so only a worker may call it.
+    pub(crate) fn has_kept(&self, failure: &Failure, needs: Option<&Faults>) -> bool {
+        let profile = failure.profile.as_ref().filter(|_| self.tells_bugs_apart());
+        if profile.is_none() && needs.is_none() {
             return self.knows(&failure.violation);
-        };
+        }
         let is_alike = |entry: &Entry| {
-            entry.target.as_ref().unwrap_or(self.target).open(&entry.setup).is_ok_and(|mut run| {
-                Profile::of(&mut *run, entry.seed, failure.fingerprint, &entry.schedule.choices)
-                    .is_like(profile)
+            let Ok(mut run) = entry.target.as_ref().unwrap_or(self.target).open(&entry.setup) else {
+                return false;
+            };
+            let choices = &entry.schedule.choices;
+            if let Some(profile) = profile {
+                return Profile::of(&mut *run, entry.seed, failure.fingerprint, choices).is_like(profile);
+            }
+            // Either may have a fault that only helps its timing.
+            let mut all = weakenings(tactics_of(run.enabled()), choices).chain([choices.clone()]);
+            all.any(|it| {
+                let kept = Need::of_faults(&it, run.vocabulary());
+                needs.is_some_and(|needs| needs.is_subset(&kept) || kept.is_subset(needs))
             })
         };
         self.without_rule(&failure.violation).any(|entry| entry.schedule.tail.is_some() || is_alike(entry))

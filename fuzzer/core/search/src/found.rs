@@ -31,6 +31,8 @@ pub struct Found {
     pub combination: Combination,
     /// Its outline, if it was kept only because that is unlike earlier ones.
     pub outlier: Option<Outline>,
+    /// Whether it was kept for its number among the failing executions, and not for being unlike them.
+    pub is_sampled: bool,
     /// The faults that it needs, if nodes are processes and the search goes on after it.
     pub needs: Option<Faults>,
     /// Whether open bugs name its property, but it lacks a need of each. It is then likely to be new.
@@ -55,6 +57,7 @@ impl Found {
             seed: None,
             combination: Combination::default(),
             outlier: None,
+            is_sampled: true,
             needs: None,
             lacks_need: false,
             base: None,
@@ -68,7 +71,7 @@ impl Found {
 
     /// Marks it as an outlier. Those are minimized differently, so the same choices get another key.
     pub(crate) fn into_outlier(self, outline: Outline) -> Self {
-        Self { key: !self.key, outlier: Some(outline), ..self }
+        Self { key: !self.key, outlier: Some(outline), is_sampled: false, ..self }
     }
 
     /// The [key](fn@Self::key) of its fingerprint and choices, even if it is an outlier.

@@ -116,10 +116,10 @@ fn minimize(
     let failure =
         Failure::examine_captured(opened, seed, violation, choices, found.captured, budget, &mut goes_on);
     let excuse = excuse_minimized(campaign, &setup, seed, &failure, &close).map_or(excuse, Excuse::By);
-    let known = excuse.bug().is_some() || campaign.has_kept(&failure);
     // Without a capture, the failure has not shown again.
-    let of_needs = found.needs.filter(|_| failure.capture().is_some()).map(Profile::of_faults);
-    let profile = failure.profile.or(of_needs);
+    let needs = found.needs.filter(|_| failure.capture().is_some());
+    let known = excuse.bug().is_some() || campaign.has_kept(&failure, needs.as_ref());
+    let profile = failure.profile.or(needs.map(Profile::of_faults));
     let failure =
         Failure { found: found.choices, seed: own_seed, combination, known, excuse, profile, ..failure };
     Ok(compared(failure, observer))

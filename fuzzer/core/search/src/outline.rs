@@ -12,8 +12,8 @@ use misrule_world::{Choice, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many more outlines a fingerprint may have each time that its count doubles. Checkpoints hold a
-/// schedule for each.
+/// How many more outlines or needs a fingerprint may have each time that its count doubles. Checkpoints hold
+/// a schedule for each.
 const PER_DOUBLING: usize = 4;
 
 /// A kind of choice, and the number of its message kind, timer, local step or operation.
@@ -64,10 +64,10 @@ pub(crate) struct Outlines {
 }
 
 impl Outlines {
-    /// Whether a fingerprint that was seen this often may have another outline.
+    /// Whether a fingerprint that was seen this often may have another outline, or other needs.
     pub(crate) fn has_room(&self, fingerprint: Fingerprint, seen: u64) -> bool {
-        self.of_outliers.get(&fingerprint).map_or(0, Vec::len)
-            < PER_DOUBLING * (seen.max(1).ilog2() as usize + 1)
+        let kept = self.of_outliers.get(&fingerprint).map_or(0, Vec::len) + self.needs(fingerprint).len();
+        kept < PER_DOUBLING * (seen.max(1).ilog2() as usize + 1)
     }
 
     /// Adds an outline unless an earlier one explains it. Returns whether it was added.

@@ -126,34 +126,29 @@ impl<'a> WorldExecutor<'a> {
         Ok(())
     }
 
-    /// See [`FuzzLoop::fails_too`](super::FuzzLoop::fails_too).
-    pub(super) fn fails_too(
+    /// Executes these choices with the seed and the settings of the last execution, which stays the last.
+    pub(super) fn execute_aside(
         &mut self,
         choices: &[Choice],
         archive: &Archive,
-        seen: &Seen,
-    ) -> Option<Vec<Choice>> {
+    ) -> Result<Execution, SetupError> {
         let Self { settings, campaign, .. } = *self;
         let last = &self.observers.0.observed;
-        let fingerprint = last.execution.fingerprint()?;
         let recipe =
             &Recipe { draws: Some(last.draws), combination: last.combination, ..Recipe::of(0, Vec::new()) };
         let searched = settings.mode(recipe, last.is_keyed);
         let mode = settings.measuring.map_or(searched, |measuring| measuring.widen(searched));
-        let _haste = Haste::counting([fingerprint].into_iter().filter(|_| !seen.has_withdrawn).collect());
-        let execution = if let Some(copier) = settings.copier {
-            let mut go_on = |run: &mut dyn Run, _, report: &mut Report, observed: &mut Observed| {
-                observed.trace.record(0, run, report, false);
-                follow(run, mode, choices, None, &mut observed.trace, report, &mut observed.execution);
-            };
-            let order = Order { copier, recipe, mode, archive, campaign, is_reported: &|_| false };
-            let mut observed = Observed::default();
-            self.snapshots.run_from_copy(order, &mut go_on, &mut observed).ok()?;
-            observed.execution
-        } else {
-            Execution::of(&mut *campaign.open(last.combination).ok()?, mode.seed, mode.watch, choices)
+        let Some(copier) = settings.copier else {
+            return Ok(Execution::of(&mut *campaign.open(last.combination)?, mode.seed, mode.watch, choices));
         };
-        (execution.fingerprint() == Some(fingerprint)).then_some(execution.choices)
+        let mut go_on = |run: &mut dyn Run, _, report: &mut Report, observed: &mut Observed| {
+            observed.trace.record(0, run, report, false);
+            follow(run, mode, choices, None, &mut observed.trace, report, &mut observed.execution);
+        };
+        let order = Order { copier, recipe, mode, archive, campaign, is_reported: &|_| false };
+        let mut observed = Observed::default();
+        self.snapshots.run_from_copy(order, &mut go_on, &mut observed)?;
+        Ok(observed.execution)
     }
 
     fn execute_from_copy(

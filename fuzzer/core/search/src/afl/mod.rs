@@ -45,6 +45,7 @@ use libafl::{Error, HasMetadata};
 use libafl_bolts::impl_serdeany;
 use libafl_bolts::rands::StdRand;
 use libafl_bolts::tuples::Handled;
+use misrule_engine::haste::Haste;
 use misrule_engine::sampler::DiskStats;
 use misrule_engine::{Combination, Fingerprint};
 use misrule_models::stable_hash;
@@ -298,9 +299,14 @@ impl<'a> FuzzLoop<'a> {
     }
 
     /// Executes a variation of the last execution, which has failed. Returns the choices that ran if it fails
-    /// in the same way. It counts nowhere, and guides nothing.
-    pub(crate) fn fails_too(&mut self, choices: &[Choice]) -> Option<Vec<Choice>> {
-        self.executor.fails_too(choices, self.state.metadata().ok()?, self.state.metadata().ok()?)
+    /// in the same way. It counts toward no budget, and guides nothing.
+    pub(crate) fn fails_too(&mut self, choices: &[Choice], may_hurry: bool) -> Option<Vec<Choice>> {
+        let fingerprint = self.observed().execution.fingerprint()?;
+        let may_hurry = may_hurry && !self.state.metadata::<Seen>().ok()?.has_withdrawn;
+        let haste = Haste::counting(may_hurry.then_some(fingerprint).into_iter().collect());
+        let execution = self.executor.execute_aside(choices, self.state.metadata().ok()?).ok()?;
+        self.state.metadata_mut::<Seen>().ok()?.has_withdrawn |= haste.has_withdrawn();
+        (execution.fingerprint() == Some(fingerprint)).then_some(execution.choices)
     }
 
     /// The observations of the last execution.

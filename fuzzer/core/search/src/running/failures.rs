@@ -36,29 +36,38 @@ impl TaskRunner<'_> {
     /// Tests which faults the last execution needs. Returns it if it is `picked` already, or if no earlier
     /// one needs the same.
     fn with_needs(&mut self, picked: Option<Found>, is_new: bool) -> Option<Found> {
+        let observed = self.fuzz.observed();
+        let violation = observed.execution.violation.as_ref()?;
+        let fingerprint = Fingerprint::of(violation);
         let may_end = |it: &Found| (is_new || it.lacks_need) && !self.campaign.continues_after(it);
-        if !self.campaign.tells_bugs_apart() || picked.as_ref().is_some_and(may_end) {
+        if !self.campaign.tells_bugs_apart()
+            || picked.as_ref().is_some_and(may_end)
+            || !self.outlines.has_room(fingerprint, self.fuzz.seen(fingerprint))
+        {
             return picked;
         }
-        let observed = self.fuzz.observed();
-        let is_picked = picked.is_some();
-        let found = picked.or_else(|| {
-            Some(self.last_as_found(observed.execution.violation.clone()?, observed.choices()))
-        })?;
+        let unpicked =
+            || Found { is_sampled: false, ..self.last_as_found(violation.clone(), observed.choices()) };
+        let found = picked.unwrap_or_else(unpicked);
         let needs = self.test_needs(&found);
-        let is_unlike = needs.as_ref().is_some_and(|it| self.outlines.add_needs(found.fingerprint, it));
-        (is_picked || is_unlike).then_some(Found { needs, ..found })
+        let is_unlike = needs.as_ref().is_some_and(|it| self.outlines.add_needs(fingerprint, it));
+        (found.is_sampled || is_unlike).then_some(Found { needs, ..found })
     }
 
-    /// `None` if the time runs out first.
+    /// `None` if the failure does not show again, or if the time runs out first.
     fn test_needs(&mut self, found: &Found) -> Option<Faults> {
         let tactics = tactics_of(self.fuzz.run().enabled());
         let names = self.fuzz.run().vocabulary().clone();
         let Self { fuzz, observer, outlines, .. } = self;
-        let mut fails = |choices: &[Choice]| (!observer.has_cut()).then(|| fuzz.fails_too(choices)).flatten();
-        let needs =
-            needed_faults(tactics, &names, &found.choices, outlines.needs(found.fingerprint), &mut fails);
-        (!observer.has_cut()).then_some(needs)
+        let earlier = outlines.needs(found.fingerprint);
+        let mut fails = |choices: &[Choice], may_hurry| {
+            (!observer.has_cut()).then(|| fuzz.fails_too(choices, may_hurry)).flatten()
+        };
+        let needs = needed_faults(tactics, &names, &found.choices, earlier, &mut |it| fails(it, true));
+        // All later executions with these needs will count as repeats of this one.
+        let is_sure =
+            found.captured.is_some() || earlier.contains(&needs) || fails(&found.choices, false).is_some();
+        (is_sure && !observer.has_cut()).then_some(needs)
     }
 
     pub(super) fn count(&mut self, fingerprint: Fingerprint) {

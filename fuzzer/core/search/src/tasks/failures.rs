@@ -52,6 +52,8 @@ impl Earlier {
     fn add(&mut self, found: &Found, minimized: Option<&Failure>) {
         self.outliers += usize::from(found.outlier.is_some());
         match minimized {
+            // It has not shown again, and must not stand for a later one that does.
+            Some(failure) if found.needs.is_some() && failure.capture().is_none() => {}
             Some(failure) if found.needs.is_some() && !failure.is_excused() => {
                 // A failpoint, for example, may prove unnecessary only in the minimal schedule.
                 let of_minimal = failure.profile.as_ref().map(|it| it.faults().clone());

@@ -22,7 +22,7 @@ pub(super) struct Merged {
     pub(super) found: Vec<Found>,
     /// How often each failure was seen.
     pub(super) seen: BTreeMap<Fingerprint, u64>,
-    /// The outlines of the outliers in `found`.
+    /// The outlines and the needs of those in `found`.
     pub(super) outlines: Outlines,
     /// Failures that count for the end of the campaign.
     pub(super) counted: usize,
@@ -91,16 +91,17 @@ impl Merged {
         if let Some(outline) = &found.outlier {
             return self.outlines.has_room(fingerprint, seen) && self.outlines.add(fingerprint, outline);
         }
-        let has_new_needs = found.needs.as_ref().is_some_and(|it| self.outlines.add_needs(fingerprint, it));
-        // The first that a task has met, with untested needs. Only tasks that run side by side have those.
-        let is_untested = found.needs.is_none() && found.captured.is_some() && !found.lacks_need;
-        if has_new_needs || is_untested {
+        let needs = found.needs.as_ref().filter(|_| self.outlines.has_room(fingerprint, seen));
+        let has_new_needs = needs.is_some_and(|it| self.outlines.add_needs(fingerprint, it));
+        // A task may leave the first that it meets to a job. Later generations know the fingerprint.
+        let is_untested_first = found.needs.is_none() && found.captured.is_some() && !found.lacks_need;
+        if has_new_needs || is_untested_first {
             return true;
         }
         // The sample has one execution for each doubling of the count, and as many that lack a need.
         let kind = |it: &Found| (it.fingerprint, it.lacks_need);
-        let sample = self.found.iter().filter(|it| kind(it) == kind(found) && it.outlier.is_none());
-        sample.count() as u32 <= seen.ilog2()
+        let sample = self.found.iter().filter(|it| kind(it) == kind(found) && it.is_sampled);
+        found.is_sampled && sample.count() as u32 <= seen.ilog2()
     }
 
     fn sample(&mut self, elapsed: Duration, last: bool) {

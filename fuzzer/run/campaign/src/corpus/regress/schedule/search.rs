@@ -223,6 +223,7 @@ impl Search<'_, '_> {
             shards: 1,
             stop_after_steps: Some(steps),
             stop_after_failures: 0,
+            minimize: Budget::NONE,
             steps_max: target.steps_max,
             recovery: if self.recovery.is_some() { RecoveryWhen::Sampled } else { RecoveryWhen::Never },
             seeds: [Seed { draws: file.header.seed, script: self.script.clone(), ..Seed::default() }].into(),
