@@ -227,12 +227,8 @@ impl<'a> Campaign<'a> {
         let found = file.iter().find(|(key, _)| key.get_ref() == name);
         let found = found.and_then(|(key, value)| Some((key.span(), value.get_ref().as_table()?)));
         match (found, session.target(name)) {
-            (Some((at, _)), Ok(_)) => {
-                let problem = format!("`{name}` is also the name of a target; rename this campaign");
-                Err(source.error(&at, &problem))
-            }
             (Some((at, options)), Err(_)) => Ok(Some(Self { source, at, options })),
-            (None, Ok(_)) => Ok(None),
+            (_, Ok(_)) => project::refuse_ambiguous(session, name).map(|()| None),
             (None, Err(error)) if file.is_empty() && session.at(FILE.as_ref()).exists() => {
                 Err(Error::Usage(format!("{FILE} has no campaigns; {error}")))
             }

@@ -38,9 +38,10 @@ pub(super) fn expand(
     matches: &ArgMatches,
     arguments: &mut Vec<OsString>,
 ) -> Result<(), Error> {
-    let Some(name) = target_of(command, matches).filter(|name| session.target(name).is_err()) else {
-        return Ok(());
-    };
+    let Some(name) = target_of(command, matches) else { return Ok(()) };
+    if session.target(&name).is_ok() {
+        return project::refuse_ambiguous(session, &name);
+    }
     let (inner, given) = innermost(command, matches);
     // `explore` also takes files and failures, and needs no valid misrule.toml for those.
     let is_named = || matches!(project::named_target(session, "".as_ref(), &name), Ok(Some(_)));

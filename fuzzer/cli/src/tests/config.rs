@@ -149,9 +149,10 @@ fn a_campaign_that_is_wrong_exits_with_65_and_a_position() {
 
 #[test]
 fn names_of_campaigns_and_targets_must_differ() {
-    let ran = with("[toy]\ntime = \"1s\"").run("fuzz toy");
     let text = "misrule.toml:1:2: `toy` is also the name of a target; rename this campaign";
-    ran.expect_err(65, text);
+    for command in ["fuzz", "check", "audit", "list", "crash-states --schedule a", "explore", "experiment"] {
+        with("[toy]\ntime = \"1s\"").run(&format!("{command} toy")).expect_err(65, text);
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@ mod read;
 mod scenarios;
 pub mod settings;
 
-pub use read::{campaigns, named_target, named_targets};
+pub use read::{campaigns, named_target, named_targets, refuse_ambiguous};
 pub use scenarios::{WrittenScenario, scenarios_in};
 
 use crate::session::Session;

@@ -40,10 +40,28 @@ pub fn named_targets(session: &Session<'_>, project: &Path) -> Result<Vec<NamedT
 /// # Errors
 /// The first mistake in that campaign, with its position.
 pub fn named_target(session: &Session<'_>, path: &Path, name: &str) -> Result<Option<NamedTarget>, Error> {
+    refuse_ambiguous(session, name)?;
     let Some(project) = super::of(session, path).filter(|_| session.target(name).is_err()) else {
         return Ok(None);
     };
     Ok(selected(session, &project, Some(name))?.pop())
+}
+
+/// Refuses the name of a target that a campaign in the working directory has too. A command would otherwise
+/// test the target, and say nothing about the user's system. A file further up may belong to another program.
+///
+/// # Errors
+/// Both have this name.
+pub fn refuse_ambiguous(session: &Session<'_>, name: &str) -> Result<(), Error> {
+    let Ok(text) = session.target(name).and_then(|_| read_text(session, FILE.as_ref())) else {
+        return Ok(());
+    };
+    let source = Source { name: FILE, text: &text };
+    let file = campaigns(session, &source).unwrap_or_default();
+    let problem = format!("`{name}` is also the name of a target; rename this campaign");
+    file.keys()
+        .find(|key| key.get_ref() == name)
+        .map_or(Ok(()), |key| Err(source.error(&key.span(), &problem)))
 }
 
 fn selected(session: &Session<'_>, project: &Path, wanted: Option<&str>) -> Result<Vec<NamedTarget>, Error> {
