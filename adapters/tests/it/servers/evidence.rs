@@ -78,6 +78,24 @@ fn the_rule_of_a_bug_names_the_role_that_its_fault_strikes() {
 
 #[test]
 #[ignore = "slow"]
+fn a_rule_does_not_need_a_fault_that_only_makes_its_failure_show_sooner() {
+    // A loss of power empties `data`. The next start reports that late, and the one after it at once.
+    let script = "[ -e data -a ! -s data ] && { [ -e again ] || { : >again; sleep 0.5; }; echo lost; }
+        { sleep 2; [ -e data ] || { : >data; sync; echo 1 >data; }; } &
+        exec $*";
+    let store = Store::new("sound").with("never", &json!({ "loss": "lost" }));
+    fs::write(store.folder.path().join("db.sh"), script).unwrap();
+    let node = format!("sh db.sh {}", store.settings["node"]);
+    let store = store.with("node", &node);
+    let steps = "timer 1 3s; crash 1; restart 1; kill 1";
+    let minimized = json(&store.on_steps("minimize --json --out small.schedule", steps));
+    assert_eq!(minimized["steps_minimized"], 4, "{minimized}");
+    let kept = text(&store.folder.run("keep small.schedule --name lost").stdout);
+    assert!(kept.contains("if it needs crash\n"), "{kept}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn tests_that_pass_every_other_time_have_not_recovered() {
     let store =
         application(&[("tests.sh", "echo >>count; n=$(wc -l <count); [ $n -le 2 -o $((n % 2)) = 1 ]")]);

@@ -13,7 +13,7 @@ use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_world::{
     Choice, Contract, FaultProfile, Keep, LinkOrder, Rng, Setting, SettingKind, Settings, Tail, Vocabulary,
-    Watch,
+    Watch, whole_core,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -148,7 +148,7 @@ impl Bench<'_> {
             // excuse every failure of its property.
             needs.retain(|need| !need.is_protocol_step());
             let (faults, mut requests): (Vec<_>, Vec<_>) = needs.into_iter().partition(Need::is_fault);
-            let faults = self.needed_faults(case, &faults);
+            let faults = self.necessary(&self.with_recovery(case), &faults);
             requests.retain(|need| faults.is_empty() && !self.fails_without(case, need, 1));
             return [faults, requests].concat();
         }
@@ -159,9 +159,19 @@ impl Bench<'_> {
         needs.into_iter().map(|need| self.widened(case, need)).collect()
     }
 
+    /// The case with a liveness phase at its end. Without one, a short schedule may need a fault only to
+    /// bring a server back in time, as the restart of a proxy ends its wait to reconnect.
+    fn with_recovery(&self, case: &Case) -> Case {
+        let mut case = case.clone();
+        if self.run.recovery().is_some() && !matches!(case.choices.last(), Some(Choice::Recover { .. })) {
+            case.choices.push(Choice::Recover { core: whole_core(self.run.vocabulary().nodes) });
+        }
+        case
+    }
+
     /// Those of the faults without which the case passes. If a kind strikes several roles and any of them
     /// will do, the need has no role.
-    fn needed_faults(&mut self, case: &Case, faults: &[Need]) -> Vec<Need> {
+    fn necessary(&mut self, case: &Case, faults: &[Need]) -> Vec<Need> {
         let mut needed = Vec::new();
         for kind in faults.chunk_by(|one, other| one.without_role() == other.without_role()) {
             let before = needed.len();
