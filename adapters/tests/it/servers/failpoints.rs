@@ -48,6 +48,8 @@ fn a_report_lists_the_functions_of_only_a_few_failpoints() {
         let report = crate::common::text(&store.on_steps("replay", &steps).stdout);
         assert!(report.contains(phrase), "{report}");
     }
+    let report = crate::common::text(&store.on_steps("replay", &around("then=kill store_value")).stdout);
+    assert!(report.contains("a failpoint (n1 in store_value), a kill (n1)"), "{report}");
 }
 
 #[test]

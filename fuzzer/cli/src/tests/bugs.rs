@@ -154,6 +154,7 @@ fn the_gate_is_green_with_an_open_bug_and_red_with_a_second_one() {
         let both = store::<{ LOSES_AT_RESTART | LOSES_ON_SECOND_SYNC }>();
         let red = gate(&sandbox, &both, &format!("--seed {seed}"));
         assert_eq!((red.code, red.last("new")), (1, "1"), "{red:?}");
+        assert!(red.out.contains("same bug?  ") && red.out.contains(" --bug lost\n"), "{red:?}");
         assert!(red.out.contains("new        not the bug lost: it fails in `deliver Sync`"), "{red:?}");
     }
 }

@@ -21,15 +21,16 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     let own_link_pauses = examination_of(run).own_link_pauses;
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     let failpoints = replay.choices.iter().filter_map(Choice::failpoint).count();
-    for choice in replay.choices.iter().filter(|choice| choice.role() == Role::Fault) {
-        let (phrase, place) = match *choice {
+    let with_endings = replay.choices.iter().flat_map(|choice| [Some(*choice), choice.ending()]).flatten();
+    for choice in with_endings.filter(|choice| choice.role() == Role::Fault) {
+        let (phrase, place) = match choice {
             Choice::Clog { from, to } if from == to && own_link_pauses => ("a pause", numbering.name(to)),
             _ if let Some(kind) = choice.server_fault() => {
                 let named = choice.failpoint().filter(|_| failpoints <= FUNCTIONS_MAX);
                 let function = named.map_or_default(|it| format!(" in {}", it.name()));
                 (kind.phrase(), numbering.name(choice.about().0) + &function)
             }
-            _ => (phrase(choice.kind()), place(*choice, numbering)),
+            _ => (phrase(choice.kind()), place(choice, numbering)),
         };
         places.entry(phrase).or_default().insert(place);
     }

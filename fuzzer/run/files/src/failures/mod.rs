@@ -293,7 +293,7 @@ impl Saver<'_> {
             name: name.to_string(),
             replayed,
             explanation: shown::explanation(self.target, &mut *run, seed, &replay, &shown.steps),
-            commands: self.commands(minimal, &name, &id, specification),
+            commands: self.commands(failure, minimal, &name, &id, specification),
             minimal,
             ..self.describe(failure, shown)
         };
@@ -375,6 +375,7 @@ impl Saver<'_> {
     /// What to do next: a title and a command or a file each.
     fn commands(
         &self,
+        failure: &Failure,
         is_minimal: bool,
         name: &Name,
         id: &str,
@@ -389,6 +390,9 @@ impl Saver<'_> {
         let command = |title: &str, word: &str| (title.to_owned(), format!("{program} {word} {source}"));
         let mut commands = vec![command("replay", "replay"), command("all steps", "show")];
         commands.extend((!is_minimal).then(|| command("minimize", "minimize")));
+        if let (Excuse::Refuted { bug, .. }, false) = (&failure.excuse, failure.known) {
+            commands.push(("same bug?".to_owned(), format!("{program} keep {source} --bug {}", quoted(bug))));
+        }
         commands.extend(self.target.capabilities().starts_programs.then(|| ("log".to_owned(), file(LOG))));
         commands.push(page);
         let check = |named: Named| format!("{program} history {} --spec {}", file(HISTORY), named.name());
