@@ -111,13 +111,14 @@ fn a_failure_repeats_an_earlier_one_only_if_the_faults_of_that_one_are_enough() 
         ("pause", &[][..], "pause", 3),
         ("crash", &[], "crash", 4),
         ("crash|kill|stop", &[], "stop", 5),
-        ("crash|kill", &["kill"], "kill", 1),
-        ("crash", &["kill"], "crash", 5),
-        ("pause", &["wipe"], "pause", 4),
-        ("pause wipe", &["wipe"], "pause wipe", 4),
-        ("pause", &["", "cut", "pause"], "pause", 2),
-        ("pause wipe", &["pause wipe"], "pause wipe", 3),
-        ("wipe", &["pause wipe"], "wipe", 3),
+        ("crash|kill", &["kill"], "kill", 2),
+        ("crash", &["kill"], "crash", 6),
+        ("pause", &["wipe"], "pause", 3),
+        ("pause|wipe", &["wipe"], "pause", 3),
+        ("pause wipe", &["wipe"], "pause wipe", 5),
+        ("pause", &["", "cut", "pause"], "pause", 3),
+        ("pause wipe", &["pause wipe"], "pause wipe", 4),
+        ("wipe", &["pause wipe"], "wipe", 4),
     ] {
         let earlier: Vec<Faults> = earlier.iter().map(|it| faults(it)).collect();
         let mut count = 0;

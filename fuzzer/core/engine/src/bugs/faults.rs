@@ -21,7 +21,7 @@ fn with_only(choices: &[Choice], kept: &Faults, names: &Vocabulary) -> Vec<Choic
 }
 
 /// The weakest kinds of faults with which these failing choices still fail. It first tries the needs of
-/// `earlier` failures, so a repeat mostly costs one execution.
+/// `earlier` failures, so a repeat mostly costs two executions.
 ///
 /// `fails` executes a schedule, and returns the choices that ran if it has failed in the same way.
 pub fn needed_faults(
@@ -32,18 +32,28 @@ pub fn needed_faults(
     fails: &mut dyn FnMut(&[Choice]) -> Option<Vec<Choice>>,
 ) -> Faults {
     let faults_of = |choices: &[Choice]| Need::of_faults(choices, names);
-    let all: Vec<Vec<Choice>> =
-        std::iter::once(choices.to_vec()).chain(weakenings(tactics, choices)).collect();
-    let with_needs = |needs: &Faults| {
-        let weakest = all.iter().rfind(|it| needs.is_subset(&faults_of(it)))?;
-        let fewer = with_only(weakest, needs, names);
-        if fewer == choices { Some(fewer) } else { fails(&fewer) }
-    };
-    let mut best = match earlier.iter().find_map(with_needs) {
+    let mut best = choices.to_vec();
+    for needs in earlier {
+        let all = std::iter::once(best.clone()).chain(weakenings(tactics, &best));
+        let Some(weakest) = all.filter(|it| needs.is_subset(&faults_of(it))).last() else { continue };
+        let others = &faults_of(&weakest) - needs;
+        // An execution may show two bugs.
+        if !needs.is_empty()
+            && !others.is_empty()
+            && let Some(without) = fails(&with_only(&weakest, &others, names))
+        {
+            best = without;
+            continue;
+        }
+        let fewer = with_only(&weakest, needs, names);
+        let Some(repeat) = (fewer == best).then(|| best.clone()).or_else(|| fails(&fewer)) else { continue };
         // A bug that needs no fault, or a milder one, also shows in the many executions without this one.
-        Some(repeat) if faults_of(&repeat).len() <= 1 => return faults_of(&repeat),
-        repeat => repeat.unwrap_or_else(|| choices.to_vec()),
-    };
+        if needs.len() <= 1 {
+            return faults_of(&repeat);
+        }
+        best = repeat;
+        break;
+    }
     for need in faults_of(&best) {
         let mut others = faults_of(&best);
         if others.remove(&need) {
