@@ -260,17 +260,19 @@ time.sleep(9999)"#;
     let campaigns = format!(
         "[s]\ntarget = 'server'\n[s.set]\n{server}node = 'python3 -S peer.py'\nchecker = 'sh rejects.sh'\n\
          [n]\ntarget = 'echo'\nset = {{ node = 'sh node.sh', nodes = 2 }}\n\
-         [r]\ntarget = 'echo'\nset = {{ node = 'sh tells.sh', nodes = 1 }}"
+         [r]\ntarget = 'echo'\nset = {{ node = 'sh tells.sh', nodes = 1 }}\n\
+         [[scenario]]\nname = 'watched'\nstages = ['replied = never']"
     );
     user.write("misrule.toml", &campaigns);
     let hidden_in_server = ["AUTH ********", "xx********", "not {env:MISRULE_ENV_KEY}"];
-    for (name, hidden) in [
-        ("s", &hidden_in_server[..]),
-        ("n", &[r#"{env:MISRULE_ENV_KEY}\",\"type"#]),
-        ("r", &["echo-is-exact"]),
+    for (name, campaign, hidden) in [
+        ("s", "s", &hidden_in_server[..]),
+        ("n", "n", &[r#"{env:MISRULE_ENV_KEY}\",\"type"#]),
+        ("r", "r", &["echo-is-exact"]),
+        ("g", "r --goal watched", &["echo-is-exact"]),
     ] {
         let flags = "--seed 1 --faults none --no-minimize --workers 0 --executions 5";
-        user.expect(&format!("fuzz {name} --set env.KEY={SECRET} {flags} --out {name}"), 1);
+        user.expect(&format!("fuzz {campaign} --set env.KEY={SECRET} {flags} --out {name}"), 1);
         let all = text(&user.0.shell(&format!("find {PROJECT}/{name} -type f -exec cat {{}} +")).stdout);
         assert!(!all.contains(&SECRET[..8]), "{name}");
         for text in hidden {

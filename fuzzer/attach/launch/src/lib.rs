@@ -20,7 +20,7 @@ pub use lines::{LINE_MAX, Lines, json_of};
 pub use program::{Program, located};
 pub use sources::{ALL_NODES, report_sources, report_untraced, wants_sources};
 pub use variables::{
-    WithoutSecrets, check_variable, common_variables, masked, with_variables, without_secrets,
+    WithoutSecrets, check_variable, common_variables, field_text, masked, with_variables, without_secrets,
 };
 
 /// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its

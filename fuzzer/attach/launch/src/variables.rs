@@ -2,6 +2,7 @@
 //! hold only the name. The values may be secrets, so they are also kept out of what misrule quotes.
 
 use misrule_world::programs::{INHERITED, MAY_LACK_VARIABLES, VARIABLE_START};
+use misrule_world::scenario::marks;
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -88,6 +89,12 @@ pub fn without_secrets(text: &str) -> Cow<'_, str> {
         }
     }
     text
+}
+
+/// The value of a view's field for the visitor that asks now: a scenario compares it, and all others print
+/// it. The result must not be stored, since a later visitor may be of the other kind.
+pub fn field_text(value: &str) -> Cow<'_, str> {
+    if marks::is_on() { value.into() } else { without_secrets(value) }
 }
 
 /// The bytes with stars in place of those values. They keep their length, which a protocol may have stated.

@@ -2,9 +2,8 @@
 
 use crate::process::NodeError;
 use crate::services::SERVICES;
-use misrule_launch::{WithoutSecrets, without_secrets};
+use misrule_launch::WithoutSecrets;
 use misrule_workloads::Invocation;
-use misrule_world::scenario::marks;
 use misrule_world::{NodeId, Numbering};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -135,7 +134,7 @@ impl Directory {
     }
 }
 
-/// A message as people read it: `read_ok value=3`.
+/// A message as people read it: `read_ok value=3`. It may hold secrets.
 pub(crate) fn summarize(body: &Value) -> String {
     let mut text = body["type"].as_str().unwrap_or_default().to_owned();
     for (name, value) in body.as_object().into_iter().flatten() {
@@ -144,6 +143,5 @@ pub(crate) fn summarize(body: &Value) -> String {
             let _ = write!(text, " {name}={value}");
         }
     }
-    // A scenario compares the values. Anyone else prints them.
-    if marks::is_on() { text } else { without_secrets(&text).into_owned() }
+    text
 }

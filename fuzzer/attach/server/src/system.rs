@@ -11,13 +11,12 @@ use crate::snapshot::ClusterCopy;
 use crate::waits;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
-use misrule_launch::{masked, own_call, without_secrets};
+use misrule_launch::{field_text, masked, own_call};
 use misrule_models::stable_hash;
 use misrule_tracer::{Inexact, Series};
 use misrule_workloads::Counts;
 use misrule_world::inspect::Inspector;
 use misrule_world::observe::{self, Datum};
-use misrule_world::scenario::marks;
 use misrule_world::{
     BootError, Call, Choice, Cluster, Context, DiskImage, Enabled, Fields, Input, Messages, NodeId,
     ServerCounts, ServerFault, System, Timing, Violation, Vocabulary, bits, machine, mix,
@@ -55,8 +54,7 @@ pub(crate) struct View {
 impl Fields for View {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         for (name, value) in self.names.iter().zip(&self.values) {
-            // A scenario compares the value. Anyone else prints it.
-            let value = if marks::is_on() { value.into() } else { without_secrets(value) };
+            let value = field_text(value);
             visit(name, if value.is_empty() { &"-" } else { &value });
         }
     }

@@ -16,7 +16,7 @@ use crate::protocol::{Address, Directory};
 use crate::repeats::IoHash;
 use crate::services::STATES;
 use exchanges::Exchanges;
-use misrule_launch::{WithoutSecrets, is_notice_of_java, own_call};
+use misrule_launch::{WithoutSecrets, field_text, is_notice_of_java, own_call};
 use misrule_workloads::Entry;
 use misrule_world::machine::own_code;
 use misrule_world::observe::{self, Datum};
@@ -137,8 +137,8 @@ impl View {
 
 impl Fields for View {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        visit("replied", &self.replied);
-        visit("served", &self.served);
+        visit("replied", &field_text(&self.replied));
+        visit("served", &field_text(&self.served));
     }
 }
 
