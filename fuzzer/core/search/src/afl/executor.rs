@@ -91,7 +91,7 @@ impl<'a> WorldExecutor<'a> {
         self.observers.0.observed.difference = None;
         let recipe = &input.recipe;
         let searched = self.settings.mode(recipe, input.is_keyed);
-        let mode = self.settings.measuring.map_or(searched, |measuring| measuring.widen(searched));
+        let mode = self.settings.measured(searched);
         let until = recipe.depth().saturating_add(input.steps).min(self.settings.steps_max);
         let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
         if let Some(copier) = self.settings.copier {
@@ -136,8 +136,7 @@ impl<'a> WorldExecutor<'a> {
         let last = &self.observers.0.observed;
         let recipe =
             &Recipe { draws: Some(last.draws), combination: last.combination, ..Recipe::of(0, Vec::new()) };
-        let searched = settings.mode(recipe, last.is_keyed);
-        let mode = settings.measuring.map_or(searched, |measuring| measuring.widen(searched));
+        let mode = settings.measured(settings.mode(recipe, last.is_keyed));
         let Some(copier) = settings.copier else {
             return Ok(Execution::of(&mut *campaign.open(last.combination)?, mode.seed, mode.watch, choices));
         };

@@ -300,13 +300,17 @@ impl<'a> FuzzLoop<'a> {
 
     /// Executes a variation of the last execution, which has failed. Returns the choices that ran if it fails
     /// in the same way. It counts toward no budget, and guides nothing.
-    pub(crate) fn fails_too(&mut self, choices: &[Choice], may_hurry: bool) -> Option<Vec<Choice>> {
-        let fingerprint = self.observed().execution.fingerprint()?;
-        let may_hurry = may_hurry && !self.state.metadata::<Seen>().ok()?.has_withdrawn;
+    pub(crate) fn fails_too(
+        &mut self,
+        choices: &[Choice],
+        may_hurry: bool,
+    ) -> Result<Option<Vec<Choice>>, CampaignError> {
+        let fingerprint = self.observed().execution.fingerprint().expect("the last execution has failed");
+        let may_hurry = may_hurry && !self.state.metadata::<Seen>().map_err(internal)?.has_withdrawn;
         let haste = Haste::counting(may_hurry.then_some(fingerprint).into_iter().collect());
-        let execution = self.executor.execute_aside(choices, self.state.metadata().ok()?).ok()?;
-        self.state.metadata_mut::<Seen>().ok()?.has_withdrawn |= haste.has_withdrawn();
-        (execution.fingerprint() == Some(fingerprint)).then_some(execution.choices)
+        let execution = self.executor.execute_aside(choices, self.state.metadata().map_err(internal)?)?;
+        self.state.metadata_mut::<Seen>().map_err(internal)?.has_withdrawn |= haste.has_withdrawn();
+        Ok((execution.fingerprint() == Some(fingerprint)).then_some(execution.choices))
     }
 
     /// The observations of the last execution.

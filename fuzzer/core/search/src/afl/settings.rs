@@ -115,6 +115,11 @@ impl Settings {
         Mode { seed: recipe.draws.unwrap_or(self.draw_seed), watch, if_disabled: IfDisabled::Skip }
     }
 
+    /// The mode of the search, with what a measurement adds to it.
+    pub(crate) fn measured(&self, searched: Mode) -> Mode {
+        self.measuring.map_or(searched, |measuring| measuring.widen(searched))
+    }
+
     fn watch(&self, root: u32, is_keyed: bool) -> Watch {
         let conformance = match self.conformance {
             Conformance::Always => true,

@@ -1,6 +1,7 @@
 //! Counts the failures of a task, and picks those that are worth minimizing.
 
 use super::TaskRunner;
+use crate::campaign::CampaignError;
 use crate::found::Found;
 use crate::outline::Outline;
 use crate::summary::Summary;
@@ -10,7 +11,7 @@ use misrule_world::{Choice, Violation};
 
 impl TaskRunner<'_> {
     /// Records the failure of the last execution.
-    pub(super) fn record_failure(&mut self, is_solution: bool) {
+    pub(super) fn record_failure(&mut self, is_solution: bool) -> Result<(), CampaignError> {
         let observed = self.fuzz.observed();
         let violation = observed.execution.violation.as_ref().expect("the execution has failed");
         let fingerprint = Fingerprint::of(violation);
@@ -26,48 +27,52 @@ impl TaskRunner<'_> {
         let found = if self.campaign.target.capabilities().replays_exactly {
             picked.or_else(|| self.outlier())
         } else {
-            self.with_needs(picked, is_new)
+            self.with_needs(picked, is_new)?
         };
         if let Some(found) = found {
             self.add_found(found, is_new);
         }
+        Ok(())
     }
 
     /// Tests which faults the last execution needs. Returns it if it is `picked` already, or if no earlier
     /// one needs the same.
-    fn with_needs(&mut self, picked: Option<Found>, is_new: bool) -> Option<Found> {
+    fn with_needs(&mut self, picked: Option<Found>, is_new: bool) -> Result<Option<Found>, CampaignError> {
         let observed = self.fuzz.observed();
-        let violation = observed.execution.violation.as_ref()?;
+        let violation = observed.execution.violation.as_ref().expect("the execution has failed");
         let fingerprint = Fingerprint::of(violation);
         let may_end = |it: &Found| (is_new || it.lacks_need) && !self.campaign.continues_after(it);
         if !self.campaign.tells_bugs_apart()
             || picked.as_ref().is_some_and(may_end)
             || !self.outlines.has_room(fingerprint, self.fuzz.seen(fingerprint))
         {
-            return picked;
+            return Ok(picked);
         }
         let unpicked =
             || Found { is_sampled: false, ..self.last_as_found(violation.clone(), observed.choices()) };
         let found = picked.unwrap_or_else(unpicked);
-        let needs = self.test_needs(&found);
+        let needs = self.test_needs(&found)?;
         let is_unlike = needs.as_ref().is_some_and(|it| self.outlines.add_needs(fingerprint, it));
-        (found.is_sampled || is_unlike).then_some(Found { needs, ..found })
+        Ok((found.is_sampled || is_unlike).then_some(Found { needs, ..found }))
     }
 
     /// `None` if the failure does not show again, or if the time runs out first.
-    fn test_needs(&mut self, found: &Found) -> Option<Faults> {
+    fn test_needs(&mut self, found: &Found) -> Result<Option<Faults>, CampaignError> {
         let tactics = tactics_of(self.fuzz.run().enabled());
         let names = self.fuzz.run().vocabulary().clone();
         let Self { fuzz, observer, outlines, .. } = self;
         let earlier = outlines.needs(found.fingerprint);
+        let mut error = None;
         let mut fails = |choices: &[Choice], may_hurry| {
-            (!observer.has_cut()).then(|| fuzz.fails_too(choices, may_hurry)).flatten()
+            let tried =
+                (error.is_none() && !observer.has_cut()).then(|| fuzz.fails_too(choices, may_hurry))?;
+            tried.map_err(|it| error = Some(it)).ok()?
         };
         let needs = needed_faults(tactics, &names, &found.choices, earlier, &mut |it| fails(it, true));
         // All later executions with these needs will count as repeats of this one.
         let is_sure =
             found.captured.is_some() || earlier.contains(&needs) || fails(&found.choices, false).is_some();
-        (is_sure && !observer.has_cut()).then_some(needs)
+        error.map_or(Ok((is_sure && !observer.has_cut()).then_some(needs)), Err)
     }
 
     pub(super) fn count(&mut self, fingerprint: Fingerprint) {

@@ -387,7 +387,7 @@ impl TaskRunner<'_> {
                 }
                 other => other,
             })?;
-            self.record_failure(is_solution);
+            self.record_failure(is_solution)?;
         }
         self.follow()?;
         if self.is_cut() {

@@ -16,7 +16,7 @@ use misrule_engine::bugs::{Faults, OnBase};
 use misrule_engine::{Failure, Fingerprint};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// At most this many outliers of one fingerprint are minimized, or executions with other needs.
+/// For one fingerprint, at most this many outliers are minimized, and as many executions with new needs.
 const OUTLIERS_MAX: usize = 16;
 
 /// Excusing the executions of one fingerprint may take one in this many of the campaign's steps.
@@ -28,7 +28,7 @@ struct Earlier {
     /// The outlines of their minimal schedules.
     outlines: Vec<Outline>,
     outliers: usize,
-    /// The faults that those need which nothing excuses, where nodes are processes.
+    /// Where nodes are processes: the faults that each of them needs, unless it is excused.
     needs: Vec<Faults>,
     /// Whether one of them has no minimal schedule to compare with, or none yet.
     is_incomparable: bool,

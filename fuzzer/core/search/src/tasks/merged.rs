@@ -93,7 +93,8 @@ impl Merged {
         }
         let needs = found.needs.as_ref().filter(|_| self.outlines.has_room(fingerprint, seen));
         let has_new_needs = needs.is_some_and(|it| self.outlines.add_needs(fingerprint, it));
-        // A task may leave the first that it meets to a job. Later generations know the fingerprint.
+        // A task does not test the needs of a new failure that may end the campaign. Only tasks that began
+        // before any such failure was merged take it for new, so there are few of these.
         let is_untested_first = found.needs.is_none() && found.captured.is_some() && !found.lacks_need;
         if has_new_needs || is_untested_first {
             return true;
