@@ -414,6 +414,23 @@ fn nightly_a_bug_that_needs_any_restart_excuses_its_kills_and_losses_of_power() 
 
 #[test]
 #[ignore = "slow"]
+fn nightly_a_minimal_schedule_has_the_mildest_fault_that_its_failure_needs() {
+    for (bug, mildest) in [("os.O_CREAT | os.O_TRUNC", "stop 1"), ("os.O_CREAT", "crash 1")] {
+        let project = Project::new("mildest");
+        project.write("s.py", &project.read("s.py").replace("os.O_CREAT", bug));
+        project.describe(1, "lazy");
+        let flags = "--seed 1 --executions 60 --faults disk=0,failpoint=0,kill=0,stop=0";
+        let found = json(&project.run(&format!("fuzz s --workers 1 --steps-max 30 --json {flags}")));
+        project.run(&format!("keep {} --name a", found["failures"][0]["id"].as_str().unwrap()));
+        let schedule = project.read("corpus/server/a.schedule");
+        let is_fault = |line: &&str| ["stop 1", "kill 1", "crash 1"].iter().any(|it| line.starts_with(it));
+        let faults: Vec<_> = schedule.lines().filter(is_fault).collect();
+        assert!(matches!(faults[..], [only] if only.starts_with(mildest)), "{schedule}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn nightly_a_fixed_bug_is_closed_although_its_schedule_has_drifted() {
     let project = Project::new("drifted-fix");
     project.guard(&format!("crash 1; restart 1; {PUT}; crash 1"));

@@ -66,7 +66,7 @@ pub use minimize::{
 };
 pub use nearby::{Candidate, Fitness, Nearby};
 pub use numbers::Numbers;
-pub use recover::recover;
+pub use recover::{missing_recovery, recover};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded, replay_watched};
 pub use snapshot_cache::{Copier, SnapshotCache};
 pub use source::{PROPERTIES, Source};

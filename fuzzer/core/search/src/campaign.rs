@@ -10,10 +10,8 @@ use crate::signal::{GOALS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use crate::until::FailureNames;
-use misrule_engine::bugs::{Bug, Excuse, Faults, Need, OnBase, weakenings};
-use misrule_engine::{
-    Attempts, Budget, Combination, Failure, Fingerprint, Profile, Source, Varied, tactics_of,
-};
+use misrule_engine::bugs::{Bug, Excuse, Faults, OnBase};
+use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Source, Varied};
 use misrule_world::{
     Expectation, FacetId, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target, Violation, mix,
 };
@@ -316,16 +314,11 @@ impl Campaign<'_> {
             let Ok(mut run) = entry.target.as_ref().unwrap_or(self.target).open(&entry.setup) else {
                 return false;
             };
-            let choices = &entry.schedule.choices;
-            if let Some(profile) = profile {
-                return Profile::of(&mut *run, entry.seed, failure.fingerprint, choices).is_like(profile);
-            }
+            let kept =
+                Profile::of_stored(&mut *run, entry.seed, failure.fingerprint, &entry.schedule.choices);
             // Either may have a fault that only helps its timing.
-            let mut all = weakenings(tactics_of(run.enabled()), choices).chain([choices.clone()]);
-            all.any(|it| {
-                let kept = Need::of_faults(&it, run.vocabulary());
-                needs.is_some_and(|needs| needs.is_subset(&kept) || kept.is_subset(needs))
-            })
+            let has_like_faults = |it: &Faults| it.is_subset(kept.faults()) || it.is_superset(kept.faults());
+            profile.map_or_else(|| needs.is_some_and(has_like_faults), |profile| kept.is_like(profile))
         };
         self.without_rule(&failure.violation).any(|entry| entry.schedule.tail.is_some() || is_alike(entry))
     }

@@ -9,11 +9,12 @@ use crate::fingerprint::Fingerprint;
 use crate::fit::Script;
 use crate::minimize::Budget;
 use crate::nearby::Nearby;
+use crate::recover::missing_recovery;
 use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_world::{
     Choice, Contract, FaultProfile, Keep, LinkOrder, Rng, Setting, SettingKind, Settings, Tail, Vocabulary,
-    Watch, whole_core,
+    Watch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -163,9 +164,7 @@ impl Bench<'_> {
     /// bring a server back in time, as the restart of a proxy ends its wait to reconnect.
     fn with_recovery(&self, case: &Case) -> Case {
         let mut case = case.clone();
-        if self.run.recovery().is_some() && !matches!(case.choices.last(), Some(Choice::Recover { .. })) {
-            case.choices.push(Choice::Recover { core: whole_core(self.run.vocabulary().nodes) });
-        }
+        case.choices.extend(missing_recovery(self.run, &case.choices));
         case
     }
 

@@ -3,12 +3,12 @@
 //! Minimized schedules of one bug differ too: one has a heartbeat where another has a request. So the kinds
 //! need only be mostly the same, and requests count as alike if one can replace the other.
 
-use crate::bugs::{Faults, Need, name_of};
+use crate::bugs::{Faults, Need, name_of, weakenings};
 use crate::draw::clients::with_operation;
-use crate::examination_of;
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
-use crate::watch::watches;
+use crate::watch::{FULL, watches};
+use crate::{examination_of, tactics_of};
 use misrule_world::{Choice, Run, Vocabulary};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -50,6 +50,14 @@ impl Profile {
         let others = with_other_operations(run, seed, fingerprint, choices);
         let all = others.iter().map(Vec::as_slice).chain([choices]);
         Self { faults, variants: all.map(|choices| kinds(run.vocabulary(), choices)).collect() }
+    }
+
+    /// The profile of a stored schedule, whose faults may be harsher than its failure needs.
+    pub fn of_stored(run: &mut dyn Run, seed: u64, fingerprint: Fingerprint, choices: &[Choice]) -> Self {
+        let weakest = weakenings(tactics_of(run.enabled()), choices)
+            .take_while(|it| Execution::of(run, seed, FULL, it).fingerprint() == Some(fingerprint))
+            .last();
+        Self::of(run, seed, fingerprint, weakest.as_deref().unwrap_or(choices))
     }
 
     /// The profile of a failure of processes. Other requests and waits would mostly do as well as its own,

@@ -295,7 +295,7 @@ impl<'a> Minimizer<'a> {
     /// Runs the passes, after the [start](Self::start).
     fn finish(&mut self) -> Minimized {
         let first = self.best.clone();
-        let minimal = if let Executor::External(_) = self.executor {
+        let mut minimal = if let Executor::External(_) = self.executor {
             self.reduce_by_deletion()
         } else if self.captured.is_some() {
             self.reduce_processes()
@@ -305,6 +305,7 @@ impl<'a> Minimizer<'a> {
         assert!(!is_simpler(&first, &self.best), "the best schedule only gets simpler");
         if minimal {
             self.expand();
+            minimal = self.weaken();
         }
         let choices = choices_of(&self.best);
         let captured = self.captured.take();

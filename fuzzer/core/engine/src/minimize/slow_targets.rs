@@ -1,7 +1,8 @@
 //! Minimization passes that need few executions, for targets where each execution starts processes.
 
 use super::Minimizer;
-use super::item::Item;
+use super::item::{Item, items_of};
+use crate::bugs::weakenings;
 use crate::tactics_of;
 use misrule_world::Choice;
 use std::collections::BTreeSet;
@@ -28,6 +29,24 @@ impl Minimizer<'_> {
                 self.simplify();
             }
         }
+        !self.exhausted()
+    }
+
+    /// Gives a minimal schedule the weakest faults that show its failure, so that a report blames no loss of
+    /// power where any restart is enough. Returns whether it is still minimal.
+    pub(super) fn weaken(&mut self) -> bool {
+        let before = self.choices();
+        for weaker in weakenings(tactics_of(self.enabled()), &before) {
+            if self.exhausted() || !self.fails_as_is(&items_of(&weaker)) {
+                break;
+            }
+            self.begin();
+        }
+        if self.choices() == before {
+            return true;
+        }
+        // A weaker fault may come with a wait.
+        self.delete_alike(|_| true);
         !self.exhausted()
     }
 

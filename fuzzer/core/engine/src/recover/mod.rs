@@ -27,6 +27,13 @@ const BACKLOG_ROUNDS: u32 = 8;
 /// The checker that reports a lack of progress.
 const PROGRESS: &str = "progress";
 
+/// The liveness phase of all nodes, if the target has one and the choices do not end with any.
+pub fn missing_recovery(run: &dyn Run, choices: &[Choice]) -> Option<Choice> {
+    let has_one = matches!(choices.last(), Some(Choice::Recover { .. }));
+    let core = whole_core(run.vocabulary().nodes);
+    (run.recovery().is_some() && !has_one).then_some(Choice::Recover { core })
+}
+
 /// Ends an execution with a recovery of `core`. If a checker fails, the violation is in `out`.
 pub fn recover(
     run: &mut dyn Run,

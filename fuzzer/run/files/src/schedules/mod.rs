@@ -12,7 +12,7 @@ use crate::processor;
 use crate::renumber::renumber;
 use crate::resolve;
 use crate::spec::{self, Spec};
-use misrule_engine::{Fingerprint, Replay, Source};
+use misrule_engine::{Fingerprint, Replay, Source, missing_recovery};
 use misrule_host::exit::Error;
 use misrule_host::files::{quoted, rewrite};
 use misrule_host::project;
@@ -21,7 +21,6 @@ use misrule_models::stable_hash;
 use misrule_world::text::{self, SpecLines};
 use misrule_world::{
     Choice, Comment, Expectation, Header, Run, Schedule, ScheduleFile, Setup, Target, Violation, Vocabulary,
-    whole_core,
 };
 use positions::{Positions, Replaced};
 use std::cell::Cell;
@@ -310,11 +309,9 @@ impl Loaded<'_> {
         })
     }
 
-    /// The liveness phase of all nodes, if the target has one and the schedule does not end with any.
+    /// The liveness phase that the schedule [lacks](missing_recovery).
     pub fn missing_recovery(&self) -> Option<Choice> {
-        let has_one = matches!(self.file.schedule.choices.last(), Some(Choice::Recover { .. }));
-        let core = whole_core(self.run.vocabulary().nodes);
-        (self.run.recovery().is_some() && !has_one).then_some(Choice::Recover { core })
+        missing_recovery(&*self.run, &self.file.schedule.choices)
     }
 
     /// The text of the file, with the specification that follows it now.
