@@ -283,6 +283,22 @@ time.sleep(9999)"#;
 
 #[test]
 #[ignore = "slow"]
+fn a_secret_that_a_reply_escapes_reaches_no_file() {
+    let user = User::new();
+    let tells = r#"import json, os, sys
+for message in map(json.loads, sys.stdin):
+    asked = message["body"]
+    body = {"type": asked["type"] + "_ok", "in_reply_to": asked["msg_id"], "echo": os.environ["KEY"]}
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)"#;
+    user.write("tells.py", tells);
+    user.write("misrule.toml", "[r]\ntarget = 'echo'\nset = { node = 'python3 -S tells.py', nodes = 1 }");
+    user.expect(r#"fuzz r --set env.KEY=hunter"two\long --seed 1 --no-minimize --workers 0 --out r"#, 1);
+    let all = text(&user.0.shell(&format!("find {PROJECT}/r -type f -exec cat {{}} +")).stdout);
+    assert!(all.contains("echo-is-exact") && !all.contains("hunter"), "{all}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_server_gets_the_code_and_the_named_paths_of_the_home_directory() {
     let user = User::new();
     let shown = ".gem/gems/a/data .tool/versions/1/data .config/mise/config.toml .config/a .config/b \

@@ -63,11 +63,17 @@ pub fn with_variables(mut text: &str, fill: impl Fn(String) -> String) -> Result
         let around = value.split('{').filter_map(|part| part.rsplit('}').next()).filter(|_| whole != value);
         let lines = around.chain([&*value]).flat_map(str::lines).filter(|it| it.len() >= SECRET_BYTES_MIN);
         let mut secrets = SECRETS.write().unwrap_or_else(PoisonError::into_inner);
-        secrets.extend(lines.map(|line| ((Reverse(line.len()), line.to_owned()), name.to_owned())));
+        let forms = lines.flat_map(|line| [line.to_owned(), as_in_json(line)]);
+        secrets.extend(forms.map(|form| ((Reverse(form.len()), form), name.to_owned())));
         filled += &whole;
         text = rest;
     }
     Ok(filled + text)
+}
+
+/// The text as it stands between the quotes of a string in JSON, which most programs reply with.
+fn as_in_json(text: &str) -> String {
+    text.replace('\\', r"\\").replace('"', "\\\"").replace('\t', r"\t")
 }
 
 fn value_of(name: &str) -> Result<String, String> {
