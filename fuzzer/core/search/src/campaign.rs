@@ -314,11 +314,13 @@ impl Campaign<'_> {
             let Ok(mut run) = entry.target.as_ref().unwrap_or(self.target).open(&entry.setup) else {
                 return false;
             };
-            let kept =
-                Profile::of_stored(&mut *run, entry.seed, failure.fingerprint, &entry.schedule.choices);
-            // Either may have a fault that only helps its timing.
-            let has_like_faults = |it: &Faults| it.is_subset(kept.faults()) || it.is_superset(kept.faults());
-            profile.map_or_else(|| needs.is_some_and(has_like_faults), |profile| kept.is_like(profile))
+            let choices = &entry.schedule.choices;
+            Profile::of_stored(&mut *run, entry.seed, failure.fingerprint, choices).iter().any(|kept| {
+                // Either may have a fault that only helps its timing.
+                let has_like_faults =
+                    |it: &Faults| it.is_subset(kept.faults()) || it.is_superset(kept.faults());
+                profile.map_or_else(|| needs.is_some_and(has_like_faults), |profile| kept.is_like(profile))
+            })
         };
         self.without_rule(&failure.violation).any(|entry| entry.schedule.tail.is_some() || is_alike(entry))
     }

@@ -7,7 +7,7 @@ use crate::bugs::{Faults, Need, name_of, weakenings};
 use crate::draw::clients::with_operation;
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
-use crate::watch::{FULL, watches};
+use crate::watch::watches;
 use crate::{examination_of, tactics_of};
 use misrule_world::{Choice, Run, Vocabulary};
 use serde::{Deserialize, Serialize};
@@ -52,12 +52,26 @@ impl Profile {
         Self { faults, variants: all.map(|choices| kinds(run.vocabulary(), choices)).collect() }
     }
 
-    /// The profile of a stored schedule, whose faults may be harsher than its failure needs.
-    pub fn of_stored(run: &mut dyn Run, seed: u64, fingerprint: Fingerprint, choices: &[Choice]) -> Self {
-        let weakest = weakenings(tactics_of(run.enabled()), choices)
-            .take_while(|it| Execution::of(run, seed, FULL, it).fingerprint() == Some(fingerprint))
-            .last();
-        Self::of(run, seed, fingerprint, weakest.as_deref().unwrap_or(choices))
+    /// The profiles that the bug of a stored schedule may have, since its faults may be harsher than the bug
+    /// needs. A schedule that has drifted rules no weaker fault out.
+    pub fn of_stored(
+        run: &mut dyn Run,
+        seed: u64,
+        fingerprint: Fingerprint,
+        choices: &[Choice],
+    ) -> Vec<Self> {
+        let mut weaker: Vec<Vec<Choice>> = weakenings(tactics_of(run.enabled()), choices).collect();
+        let watches = watches(run);
+        let mut fails = |watch, choices: &[Choice]| {
+            Execution::of(run, seed, watch, choices).fingerprint() == Some(fingerprint)
+        };
+        if !weaker.is_empty()
+            && let Some(&watch) = watches.iter().find(|watch| fails(**watch, choices))
+        {
+            weaker.truncate(weaker.iter().take_while(|it| fails(watch, it)).count());
+        }
+        let all = weaker.iter().map(Vec::as_slice).chain([choices]);
+        all.map(|choices| Self::of(run, seed, fingerprint, choices)).collect()
     }
 
     /// The profile of a failure of processes. Other requests and waits would mostly do as well as its own,

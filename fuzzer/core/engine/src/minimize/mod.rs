@@ -221,7 +221,7 @@ pub struct Minimizer<'a> {
     executions: u64,
     /// The schedule that candidates are made from. It may be longer than the best one.
     current: Vec<Item>,
-    /// The simplest schedule so far. It only changes to one that [`is_simpler`].
+    /// The simplest schedule so far. Until it is minimal, it only changes to one that [`is_simpler`].
     best: Vec<Item>,
     /// What the caller sees in its place, while `best` rests on [early verdicts](crate::haste).
     confirmed: Option<Confirmed>,

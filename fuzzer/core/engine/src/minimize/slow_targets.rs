@@ -32,21 +32,25 @@ impl Minimizer<'_> {
         !self.exhausted()
     }
 
-    /// Gives a minimal schedule the weakest faults that show its failure, so that a report blames no loss of
-    /// power where any restart is enough. Returns whether it is still minimal.
+    /// Weakens all faults of a minimal schedule while it still fails, so that a report blames no loss of
+    /// power where any restart is enough. The result may be longer. Returns whether it is minimal.
     pub(super) fn weaken(&mut self) -> bool {
-        let before = self.choices();
-        for weaker in weakenings(tactics_of(self.enabled()), &before) {
+        let mut before = self.choices();
+        let mut weakenings = weakenings(tactics_of(self.enabled()), &before).peekable();
+        if weakenings.peek().is_none() {
+            return true;
+        }
+        for weaker in weakenings {
             if self.exhausted() || !self.fails_as_is(&items_of(&weaker)) {
                 break;
             }
             self.begin();
         }
-        if self.choices() == before {
-            return true;
-        }
         // A weaker fault may come with a wait.
-        self.delete_alike(|_| true);
+        while self.choices() != before && !self.exhausted() {
+            before = self.choices();
+            self.delete_alike(|_| true);
+        }
         !self.exhausted()
     }
 

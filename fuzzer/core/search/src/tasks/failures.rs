@@ -16,7 +16,7 @@ use misrule_engine::bugs::{Faults, OnBase};
 use misrule_engine::{Failure, Fingerprint};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// For one fingerprint, at most this many outliers are minimized, and as many executions with new needs.
+/// For one fingerprint, at most this many outliers are minimized, and this many sets of needs are told apart.
 const OUTLIERS_MAX: usize = 16;
 
 /// Excusing the executions of one fingerprint may take one in this many of the campaign's steps.
