@@ -120,12 +120,12 @@ fn minutes_pass_before_any_skip_and_a_pass_after_one_gets_a_warning() {
 #[test]
 #[ignore = "slow"]
 fn minimizing_does_not_turn_a_loss_into_a_delay() {
-    // One kill only delays the sum, and a second one loses it.
+    // One restart only delays the sum, and a second one loses it.
     let store = counter(RESTORES_LATE);
     let steps = "request 1 add 3 client=1; timer 1 replies; kill 1; timer 1 1s; kill 1; recover 1";
     let output = store.on_steps("minimize --out small.schedule", steps);
     let small = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
-    assert_eq!(small.matches("\nkill 1").count(), 2, "{output:?}");
+    assert_eq!(small.matches("\nstop 1").count(), 2, "{output:?}");
     assert_eq!(json(&store.folder.run("replay --json small.schedule"))["property"], "writes-survive");
 }
 

@@ -2,7 +2,6 @@
 
 use super::Minimizer;
 use super::item::{Item, items_of};
-use crate::bugs::weakenings;
 use crate::tactics_of;
 use misrule_world::Choice;
 use std::collections::BTreeSet;
@@ -36,14 +35,14 @@ impl Minimizer<'_> {
     /// power where any restart is enough. The result may be longer. Returns whether it is minimal.
     pub(super) fn weaken(&mut self) -> bool {
         let mut before = self.choices();
-        let mut weakenings = weakenings(tactics_of(self.enabled()), &before).peekable();
-        if weakenings.peek().is_none() {
+        let tactics = tactics_of(self.enabled());
+        if tactics.weakened(&before).is_none() {
             return true;
         }
-        for weaker in weakenings {
-            if self.exhausted() || !self.fails_as_is(&items_of(&weaker)) {
-                break;
-            }
+        while let Some(weaker) = tactics.weakened(&self.choices())
+            && !self.exhausted()
+            && self.fails_as_is(&items_of(&weaker))
+        {
             self.begin();
         }
         // A weaker fault may come with a wait.
